@@ -66,6 +66,16 @@ internal static class CacheTypes
     public static readonly CacheType<DcSpecificRequest, IndexedExportedServiceList> ExportedPeeredServices = new(
         CacheRules.Refreshed("exported-peered-services"), MeshViewMethods.ExportedPeeredServices, CacheKeys.ForDatacenter);
 
+    public static readonly CacheType<PeeringReadRequest, PeeringTrustBundle?> TrustBundle = new(
+        CacheRules.Refreshed("peer-trust-bundle"), PeeringMethods.TrustBundleRead,
+        static (type, datacenter, request) => new CacheKey(type, datacenter, request.Token, request.Name, ""));
+
+    public static readonly CacheType<ServiceSpecificRequest, IReadOnlyList<PeeringTrustBundle>> TrustBundles = new(
+        CacheRules.Refreshed("trust-bundles"), PeeringMethods.TrustBundlesByService, CacheKeys.ForExactService);
+
+    public static readonly CacheType<DcSpecificRequest, IReadOnlyList<ClusterPeering>> Peerings = new(
+        CacheRules.Refreshed("peers"), PeeringMethods.List, CacheKeys.ForDatacenter);
+
     public static readonly CacheType<ServiceDumpRequest, IndexedNodesWithGateways> ServiceDump = new(
         CacheRules.Refreshed("service-dump"), InternalMethods.ServiceDump, CacheKeys.ForServiceKind);
 

@@ -16,6 +16,7 @@ internal static class InactiveSettings
     [
         ConfigEntryKinds.JwtProvider, ConfigEntryKinds.ApiGateway, ConfigEntryKinds.BoundApiGateway, ConfigEntryKinds.HttpRoute,
         ConfigEntryKinds.TcpRoute, ConfigEntryKinds.InlineCertificate, ConfigEntryKinds.FileSystemCertificate,
+        ConfigEntryKinds.ExportedServices,
     ];
 
     private static readonly string[] s_active =
@@ -26,7 +27,7 @@ internal static class InactiveSettings
         "RequestTimeout", "Targets", "CaseInsensitive", "Contains", "IgnoreCase", "IdleTimeout", "RetryOn",
         "RequestHeaders", "ResponseHeaders", "Defaults", "SDS", "TLSMinVersion", "TLSMaxVersion", "CipherSuites",
         "MaxConnections", "MaxPendingRequests", "MaxConcurrentRequests", "PassiveHealthCheck", "DisableAutoHostRewrite",
-        "AccessLogs", "MutualTLSMode", "JWT", "Destination",
+        "AccessLogs", "MutualTLSMode", "JWT", "Destination", "Peer", "Peering",
     ];
 
     /// <returns>A sentence that names the entry, or null if the entry has no such settings.</returns>
@@ -45,13 +46,8 @@ internal static class InactiveSettings
 
     /// <param name="owner">Names the registration.</param>
     /// <returns>A sentence, or null if the proxy has no such settings.</returns>
-    public static string? DescribeProxy(string owner, ServiceProxy proxy)
-    {
-        List<string> fields = [];
-        if (proxy.EnvoyExtensions is not null) fields.Add(Extensions);
-        if (proxy.Upstreams?.Any(static upstream => upstream.DestinationPeer.Length > 0) == true) fields.Add("DestinationPeer");
-        return DescribeFields(owner, fields);
-    }
+    public static string? DescribeProxy(string owner, ServiceProxy proxy) =>
+        DescribeFields(owner, proxy.EnvoyExtensions is null ? [] : [Extensions]);
 
     /// <summary>Extensions have their own clause, because they are not without effect: proxies fail closed.</summary>
     private static string? DescribeFields(string owner, IEnumerable<string> fields)

@@ -6,9 +6,12 @@ namespace Consul.Fast.Daemon.Mesh;
 /// </summary>
 internal static class ReservedNames
 {
-    /// <summary>Returns an error if a name is reserved, which includes wildcards, and the ID is not a server's.</summary>
+    /// <summary>Returns an error for a DNS name that resembles a URI, or that is reserved, even by a wildcard, for another ID.</summary>
     public static string? Check(SubjectNames names, SpiffeId id)
     {
+        // Envoy matches principals against DNS names too, and copies them into x-forwarded-client-cert.
+        if (names.DnsNames.FirstOrDefault(static name => name.Contains('/', StringComparison.Ordinal)) is { } uri)
+            return $"SPIFFE ID in CSR may not have the DNS name {uri}, which could pass as another identity because it contains a slash";
         string suffix = ".peering." + id.Host;
         string? reserved = names.DnsNames.FirstOrDefault(name => name.TrimEnd('.').EndsWith(suffix, StringComparison.OrdinalIgnoreCase));
         return reserved is null || id is SpiffeServer

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Consul.Fast.Daemon.Envoy.EscapeHatches;
+using Consul.Fast.Daemon.Envoy.Peers;
 using Consul.Fast.Daemon.Envoy.Rbac;
 using Consul.Fast.Daemon.Envoy.Resources;
 using Consul.Fast.Daemon.Envoy.Schema;
@@ -99,7 +100,7 @@ public sealed class EscapeHatchTests : IDisposable
 
     private XdsResource CreatePublicListener(string json, bool isHttp)
     {
-        var enforcer = new IntentionEnforcer(_snapshot, [], null, EnvoyVersion.Latest);
+        var enforcer = new IntentionEnforcer(_snapshot, new([], TrustedPeers.None), null, EnvoyVersion.Latest);
         return XdsResource.Create(ResourceType.Listener, EscapeHatch.PublicListener(json, new() { ["name"] = "tls" }, enforcer, isHttp));
     }
 

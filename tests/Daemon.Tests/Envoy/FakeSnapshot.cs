@@ -27,6 +27,9 @@ internal sealed class FakeSnapshot : IMeshSnapshot, IDisposable
     private readonly Dictionary<MeshQuery, object?> _values = [];
     private readonly HashSet<MeshQuery> _rejected = [];
     private readonly Stack<MeshQuery> _computing = new();
+    private readonly List<PeeringTrustBundle> _bundles = [];
+    private readonly List<PeeredServiceName> _exports = [];
+    private readonly List<PeeredServiceName> _imports = [];
     private ulong _index;
 
     public FakeSnapshot() => _store = new StateStore(new WatchHub(_timers), TimeProvider.System);
@@ -54,6 +57,19 @@ internal sealed class FakeSnapshot : IMeshSnapshot, IDisposable
     /// <summary>Sets the Connect instances of a service in the local datacenter.</summary>
     public void SetInstances(string service, params CheckServiceNode[] instances) =>
         Set(new InstancesQuery(service, Agent.Datacenter, Connect: true), instances);
+
+    public void AddPeer(string name, string trustDomain, params string[] roots) =>
+        _bundles.Add(new PeeringTrustBundle { PeerName = name, TrustDomain = trustDomain, RootPems = roots });
+
+    public void Export(string service, params string[] peers) =>
+        _exports.AddRange(peers.Select(peer => new PeeredServiceName(new ServiceName(service), peer)));
+
+    /// <summary>Sets the imported proxies of a peer's service.</summary>
+    public void Import(string service, string peer, params CheckServiceNode[] instances)
+    {
+        _imports.Add(new PeeredServiceName(new ServiceName(service), peer));
+        Set(new InstancesQuery(service, Agent.Datacenter, Connect: true) { Peer = peer }, instances);
+    }
 
     public void Reject(MeshQuery query)
     {
@@ -118,12 +134,21 @@ internal sealed class FakeSnapshot : IMeshSnapshot, IDisposable
     private object? GetDefault(MeshQuery query) => query switch
     {
         RootsQuery => new IndexedCARoots("root", TrustDomain, [new CARoot { Id = "root", Active = true, RootCert = "CERTIFICATE" }]),
-        LeafQuery => new IssuedCert { CertPem = "CERTIFICATE", PrivateKeyPem = "KEY" },
+        LeafQuery or GatewayLeafQuery => new IssuedCert { CertPem = "CERTIFICATE", PrivateKeyPem = "KEY" },
         ConfigEntriesQuery entries => FindEntries(entries.Kind, entries.Name),
-        IntentionsQuery intentions => IntentionList.Sorted(
-            new[] { intentions.Service, ConfigEntryKinds.Wildcard }
+        IntentionsQuery intentions => new MatchedIntentions(
+            IntentionList.Sorted(new[] { intentions.Service, ConfigEntryKinds.Wildcard }
                 .SelectMany(name => FindEntries(ConfigEntryKinds.ServiceIntentions, name))
                 .Cast<ServiceIntentionsConfigEntry>().SelectMany(IntentionList.Flatten)),
+            HasPeers: _bundles.Count > 0),
+        TrustBundleQuery peer => _bundles.FindAll(bundle => bundle.PeerName == peer.Peer),
+        ConsumerBundlesQuery consumers => _bundles.FindAll(bundle =>
+            consumers.Kind == ServiceKinds.MeshGateway || _exports.Contains(new(new ServiceName(consumers.Service), bundle.PeerName))),
+        ImportedServicesQuery => _imports,
+        ExportedServicesQuery => new IndexedExportedServiceList(SortedMap<IReadOnlyList<ServiceName>?>.Create(
+            from export in _exports
+            group export.ServiceName by export.Peer into peer
+            select KeyValuePair.Create(peer.Key, (IReadOnlyList<ServiceName>?)[.. peer]))),
         ChainQuery chain => _store.Current.DiscoveryChain(
             new DiscoveryChainQuery(chain.Service, chain.Datacenter, Agent.Datacenter, TrustDomain)
             {

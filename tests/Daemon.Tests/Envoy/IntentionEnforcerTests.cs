@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Consul.Fast.Daemon.Envoy.Peers;
 using Consul.Fast.Daemon.Envoy.Rbac;
 using Consul.Fast.Daemon.Envoy.Resources;
 using Consul.Fast.Daemon.Envoy.Schema;
@@ -38,7 +39,7 @@ public sealed class IntentionEnforcerTests : IDisposable
             (bool defaultAllow, bool isHttp) = (random.Next(2) == 0, random.Next(4) > 0);
             var version = new EnvoyVersion(Pick(random, [18, 22, 35]));
             _snapshot.Agent = _snapshot.Agent with { IntentionsAllowByDefault = defaultAllow };
-            JsonObject chain = Protect(new(_snapshot, intentions, null, version), isHttp);
+            JsonObject chain = Protect(new(_snapshot, new(intentions, TrustedPeers.None), null, version), isHttp);
             JsonNode config = chain["filters"]![0]!["typed_config"]!;
             foreach (string source in s_sources.SelectMany(static source => Enumerable.Repeat(source, 4)))
             {
@@ -79,7 +80,7 @@ public sealed class IntentionEnforcerTests : IDisposable
         JsonNode Manager(RequestNormalizationMeshConfig? settings)
         {
             var entry = new MeshConfigEntry { Http = new() { Incoming = new() { RequestNormalization = settings } } };
-            return Protect(new(_snapshot, [], entry, EnvoyVersion.Latest), isHttp: true)["filters"]![0]!["typed_config"]!;
+            return Protect(new(_snapshot, new([], TrustedPeers.None), entry, EnvoyVersion.Latest), isHttp: true)["filters"]![0]!["typed_config"]!;
         }
 
         Assert.True((bool)Manager(null)["normalize_path"]!);
@@ -101,7 +102,7 @@ public sealed class IntentionEnforcerTests : IDisposable
         _snapshot.Agent = _snapshot.Agent with { IntentionsAllowByDefault = defaultAllow };
         IReadOnlyList<Intention> sorted =
             IntentionList.Sorted(intentions.DistinctBy(static i => (i.SourcePeer, i.SourceName, i.DestinationName)));
-        var enforcer = new IntentionEnforcer(_snapshot, sorted, null, EnvoyVersion.Latest);
+        var enforcer = new IntentionEnforcer(_snapshot, new(sorted, TrustedPeers.None), null, EnvoyVersion.Latest);
         return (ProtoDecoder.Canonicalize("envoy.config.rbac.v3.RBAC", enforcer.BuildRules(isHttp)), enforcer.Summarize(isHttp));
     }
 

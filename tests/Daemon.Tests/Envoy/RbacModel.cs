@@ -11,6 +11,9 @@ internal sealed record RbacModel(string Principal, string Path, IReadOnlyDiction
     /// <summary>The claims of the request's valid token for each JWT provider.</summary>
     public IReadOnlyDictionary<string, JsonObject> Tokens { get; init; } = new Dictionary<string, JsonObject>();
 
+    /// <summary>The certificate's other URIs and DNS names, which Envoy matches like the first URI.</summary>
+    public IReadOnlyList<string> OtherNames { get; init; } = [];
+
     /// <summary>Evaluates a connection manager's filters: only the tokens that a JWT filter has verified before RBAC have an effect.</summary>
     public bool IsAllowedByFilters(JsonNode filters)
     {
@@ -36,7 +39,7 @@ internal sealed record RbacModel(string Principal, string Path, IReadOnlyDiction
         ("or_rules", var set) => set!["rules"]!.AsArray().Any(Matches),
         ("metadata", var matcher) => MatchesMetadata(matcher!),
         ("not_id" or "not_rule", var inner) => !Matches(inner),
-        ("authenticated", var matcher) => MatchesText(matcher!["principal_name"]!, Principal),
+        ("authenticated", var matcher) => OtherNames.Prepend(Principal).Any(name => MatchesText(matcher!["principal_name"]!, name)),
         ("url_path", var matcher) => MatchesText(matcher!["path"]!, Path),
         ("header", var matcher) => MatchesHeader(matcher!.AsObject()),
         var other => throw new NotSupportedException(other.Key),

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Tests.Server;
@@ -6,6 +7,7 @@ using Consul.Fast.Net.MsgPack;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.ConfigEntries.Core;
+using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Mesh;
 
@@ -40,6 +42,24 @@ public sealed class CentralConfigTests : IAsyncLifetime
 
         response = await ResolveAsync(new ServiceConfigRequest { Mode = "transparent", UpstreamServiceNames = new([]) });
         Assert.Equal("east", Assert.Single(response.UpstreamConfigs!.List!).Upstream.Peer);
+    }
+
+    [Theory]
+    [InlineData("", "", "east/db connect_timeout_ms")]
+    [InlineData("", "db", "east/db connect_timeout_ms, /db protocol")]
+    [InlineData("transparent", "", "east/db connect_timeout_ms")]
+    public async Task Upstream_of_a_peer_gets_its_own_central_settings(string mode, string local, string expected)
+    {
+        List<ProxyUpstream> upstreams = mode == "" ? [new() { DestinationName = "db", DestinationPeer = "east" }] : [];
+        if (local != "") upstreams.Add(new() { DestinationName = local });
+        var sidecar = new NodeService { Kind = ServiceKinds.ConnectProxy, Proxy = new() { Mode = mode, Upstreams = upstreams } };
+        ServiceConfigResponse response = await ResolveAsync(SettingsMerge.QueryFor(sidecar)!);
+
+        foreach (ServiceConfigResponse settings in new[] { response, UpstreamFormats.ToIds(response) })
+        {
+            Assert.Equal(expected, string.Join(", ", SettingsMerge.Merge(sidecar, settings).Proxy.Upstreams!.Select(
+                static one => $"{one.DestinationPeer}/{one.DestinationName} {Assert.Single(one.Config!.Pairs).Key}")));
+        }
     }
 
     [Fact]

@@ -7,12 +7,9 @@ namespace Consul.Fast.Daemon.Tests.Mesh;
 public sealed class EntryWarningTests
 {
     [Theory]
-    [InlineData(
-        """{"Kind":"exported-services","Name":"default"}""",
-        "config entry exported-services/default is stored but has no effect, because its kind is not supported")]
-    [InlineData(
-        """{"Kind":"mesh","Peering":{"PeerThroughMeshGateways":true}}""",
-        "config entry mesh/mesh has fields that are stored but have no effect, because they are not supported: Peering")]
+    [InlineData("""{"Kind":"exported-services","Name":"default"}""", null)]
+    [InlineData("""{"Kind":"mesh","Peering":{"PeerThroughMeshGateways":true}}""", null)]
+    [InlineData("""{"Kind":"service-resolver","Name":"a","Redirect":{"Service":"a","Peer":"east"}}""", null)]
     [InlineData(
         """{"Kind":"proxy-defaults","Name":"global","EnvoyExtensions":[{"Name":"builtin/lua"}]}""",
         "config entry proxy-defaults/global has EnvoyExtensions, which are not supported: "

@@ -1,7 +1,9 @@
 using System.Text;
+using Consul.Fast.Daemon.Http;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Tests.Server;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Storage.ConfigEntries;
 
 namespace Consul.Fast.Daemon.Tests.Mesh;
@@ -67,6 +69,31 @@ public sealed class PeerIsolationTests : IAsyncLifetime
         IReadOnlyList<Intention> matches = (await _server.PortServices.CallAsync(IntentionMethods.Match, request)).Value.Matches![0]!;
         Assert.Equal(["api deny 0", "* deny 0"], matches.Select(static one => $"{one.SourceName} {one.Action} {one.Permissions?.Count ?? 0}"));
         Assert.Contains("IgnoreCase", (await _server.GetAsync("/v1/connect/intentions/match?by=destination&name=db")).Body, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(IntentionQueryMatch.Destination, "db", true)]
+    [InlineData(IntentionQueryMatch.Source, "web", false)]
+    public async Task Agent_that_knows_peers_gets_their_sources_only_for_a_destination(string type, string name, bool expected)
+    {
+        var match = new IntentionQueryMatch(type, [new IntentionMatchEntry("default", name)]);
+        foreach (IntentionQueryRequest request in new IntentionQueryRequest[]
+            { new() { Match = match, KnowsPeers = true }, new() { Match = match with { WithSamenessGroups = false } } })
+        {
+            request.Datacenter = "dc1";
+            IndexedIntentionMatches reply = (await _server.PortServices.CallAsync(IntentionMethods.Match, request)).Value;
+            Assert.Equal((expected, false), (reply.Matches![0]!.Any(static one => one.SourcePeer == "east"), reply.HasPeers));
+        }
+    }
+
+    [Fact]
+    public async Task Newer_API_version_lists_the_source_of_a_peer_among_the_matches()
+    {
+        await using TestServer server = await TestServer.StartAsync(new HttpOptions { ApiVersion = ApiVersion.V121 });
+        await server.MigrateIntentionsAsync();
+        await server.PutAsync("/v1/config", """{"Kind":"service-intentions","Name":"db","Sources":[{"Name":"web","Peer":"east","Action":"allow"}]}""");
+        Reply matches = await server.GetAsync("/v1/connect/intentions/match?by=destination&name=db");
+        Assert.Equal("east", matches.Json.GetProperty("db")[0].GetProperty("SourcePeer").GetString());
     }
 
     [Fact]

@@ -7,6 +7,7 @@ using Consul.Fast.Daemon.Streaming.Wire;
 using Consul.Fast.Daemon.Tests.Server;
 using Consul.Fast.Daemon.Tests.Streaming;
 using Consul.Fast.Net.Transport;
+using Consul.Fast.Storage.Records;
 using static Consul.Fast.Daemon.Tests.Newer.NewerRecording;
 
 namespace Consul.Fast.Daemon.Tests.Newer;
@@ -20,7 +21,8 @@ public sealed class NewerServerTests : IMethodBinder
     public void Upstream_settings_are_requested_and_read_by_name()
     {
         ServiceConfigRequest recorded = ReadRequest(ConfigEntryMethods.ResolveServiceConfig);
-        Assert.Equal(recorded.UpstreamServiceNames.Items, UpstreamFormats.ToNames([new ServiceReference("api")]).Items);
+        var sidecar = new NodeService { Kind = ServiceKinds.ConnectProxy, Proxy = new() { Upstreams = [new() { DestinationName = "api" }] } };
+        Assert.Equal(recorded.UpstreamServiceNames.Items, SettingsMerge.QueryFor(sidecar)!.UpstreamServiceNames.Items);
         ServiceConfigResponse reply = UpstreamFormats.ToIds(ReadReply(ConfigEntryMethods.ResolveServiceConfig));
         Assert.Equal(["*", "api"], reply.UpstreamIdConfigs!.Select(static upstream => upstream.Upstream.Id));
         Assert.All(reply.UpstreamIdConfigs!, static upstream => Assert.NotNull(upstream.Config));

@@ -15,17 +15,14 @@ public sealed class NewerMeshTests
             {"Kind":"service-defaults","Name":"web","EnvoyExtensions":[{"Name":"builtin/lua"}],"MaxInboundConnections":5}
             """)).Expect(200);
         (await agent.Api.Put("/v1/config", """{"Kind":"service-defaults","Name":"ordinary","Protocol":"http"}""")).Expect(200);
-        (await agent.Api.Put("/v1/config", """{"Kind":"exported-services","Name":"default"}""")).Expect(200);
         (await agent.Api.Put("/v1/agent/service/register", """
             {"Name":"api-proxy","Kind":"connect-proxy","Port":1,
-             "Proxy":{"DestinationServiceName":"api","Upstreams":[{"DestinationName":"db","DestinationPeer":"other","LocalBindPort":2}]}}
+             "Proxy":{"DestinationServiceName":"api","EnvoyExtensions":[{"Name":"builtin/lua"}]}}
             """)).Expect(200);
-        await Until.True(() => agent.Output.Contains(Entry) && agent.Output.Contains("service api-proxy has fields"), "the warnings are logged");
+        await Until.True(() => agent.Output.Contains(Entry) && agent.Output.Contains("service api-proxy has EnvoyExtensions"), "the warnings are logged");
         string report = (await agent.Run("doctor")).Out;
         Assert.Contains("settings: " + Entry, report, StringComparison.Ordinal);
-        Assert.Contains("services: api-proxy on n1 has fields that are stored but have no effect", report, StringComparison.Ordinal);
-        Assert.Contains("settings: config entry exported-services/default is stored but has no effect", report, StringComparison.Ordinal);
-        Assert.Contains("config entry exported-services/default is stored but has no effect", agent.Output.Text, StringComparison.Ordinal);
+        Assert.Contains("services: api-proxy on n1 has EnvoyExtensions, which are not supported", report, StringComparison.Ordinal);
         Assert.DoesNotContain("ordinary", report, StringComparison.Ordinal);
     }
 

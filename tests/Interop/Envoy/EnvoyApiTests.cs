@@ -53,6 +53,21 @@ public sealed class EnvoyApiTests
     }
 
     [PeerFact(NodePackages.Name)]
+    public async Task Resources_for_cluster_peers_are_valid()
+    {
+        using MeshFixture acceptor = await MeshFixture.StartAsync(withPeering: true), dialer = await MeshFixture.StartAsync(withPeering: true);
+        await PeeringScenario.WriteAsync(acceptor.Agent, dialer.Agent);
+        List<ServedResource> documents = [];
+        foreach (string proxy in PeeringScenario.Proxies) documents.AddRange(await MeshFixture.FetchAsync(dialer.GrpcPort, proxy, new EnvoyVersion(35)));
+        string text = string.Concat(documents.Select(static resource => resource.Decode().ToJsonString()));
+        Assert.All(
+            ["failover-target~1", "exported~api", "exported~db", "SANITIZE_SET", "x-forwarded-client-cert", "remote_peering_servers", "gateway.example"],
+            part => Assert.Contains(part, text, StringComparison.Ordinal));
+        string findings = await CheckAsync(documents);
+        Assert.True(findings.Length == 0, findings);
+    }
+
+    [PeerFact(NodePackages.Name)]
     public async Task Check_finds_each_kind_of_defect()
     {
         const string Listener = """

@@ -8,10 +8,12 @@ namespace Consul.Fast.Interop.Tests.Envoy;
 /// <summary>A server that serves xDS.</summary>
 internal sealed record MeshFixture(Agent Agent, int GrpcPort) : IDisposable
 {
-    public static async Task<MeshFixture> StartAsync()
+    public static async Task<MeshFixture> StartAsync(bool withPeering = false)
     {
         int port = Ports.Free();
-        string config = $$"""{"connect": {"enabled": true}, "ports": {"grpc": {{port}} } }""";
+        string config = withPeering
+            ? $$"""{"connect": {"enabled": true}, "peering": {"enabled": true}, "ports": {"grpc": {{port}}, "grpc_tls": {{Ports.Free()}} } }"""
+            : $$"""{"connect": {"enabled": true}, "ports": {"grpc": {{port}} } }""";
         return new MeshFixture(await Agent.StartAsync(new AgentOptions { Config = config }), port);
     }
 

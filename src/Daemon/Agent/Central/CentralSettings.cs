@@ -179,7 +179,7 @@ internal sealed class CentralSettings(
             Mode = query.Mode,
             MeshGateway = query.MeshGateway,
             UpstreamIds = query.UpstreamIds,
-            UpstreamServiceNames = UpstreamFormats.ToNames(query.UpstreamIds),
+            UpstreamServiceNames = query.UpstreamServiceNames,
             Datacenter = datacenter,
             Token = followed.Token.Length > 0 ? followed.Token : agentToken(),
             AllowStale = true,

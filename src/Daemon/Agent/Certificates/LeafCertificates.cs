@@ -48,17 +48,19 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
     }
 
     /// <summary>
-    /// Returns the request's certificate. All tokens with <c>service:write</c> share it, because a new certificate makes Envoy close the
+    /// Returns the request's certificate. All tokens that the CA would accept share it, because a new certificate makes Envoy close the
     /// service's connections. Any other token loses its certificate when its permissions change; the CA then decides whether to issue one.
     /// </summary>
     private async ValueTask<CachedLeaf> OpenAuthorizedAsync(LeafRequest request)
     {
-        ResolvedToken? caller = request.Service.Length == 0 ? null : await cache.Authorizer.ResolveAsync(request.Token, request.Datacenter);
+        ResolvedToken? caller = request is { Service: "", IsMeshGateway: false }
+            ? null : await cache.Authorizer.ResolveAsync(request.Token, request.Datacenter);
         lock (_gate)
         {
             Entry entry = Open(request.Key);
             if (caller is null) return entry.Leaf;
-            bool mayWrite = caller.Authorizer.MayWrite(AccessResource.Service, request.Service);
+            bool mayWrite = request.IsMeshGateway
+                ? caller.Authorizer.MayWrite(AccessResource.Mesh) : caller.Authorizer.MayWrite(AccessResource.Service, request.Service);
             // Without a resolved token, as with ACLs that are disabled only on this agent, the permission has not been verified.
             if (mayWrite && caller.Token is not null) entry.Leaf = Open(request.SharedKey, entry.Leaf).Leaf;
             else if (!mayWrite && !DeliveryAuthorizer.MayDeliver(entry.PermissionsVersion, caller)) entry.Leaf = new CachedLeaf();
@@ -149,8 +151,9 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
     private async Task<RpcResult<IssuedCert>> SignAsync(CachedLeaf leaf, LeafRequest request, string trustDomain)
     {
         string requested = request.Datacenter.Length > 0 ? request.Datacenter : datacenter;
-        SpiffeId id = request.Node.Length > 0
-            ? new SpiffeAgent(trustDomain, requested, request.Node) : new SpiffeService(trustDomain, requested, request.Service);
+        SpiffeId id = request.IsMeshGateway ? new SpiffeMeshGateway(trustDomain, requested)
+            : request.Node.Length > 0 ? new SpiffeAgent(trustDomain, requested, request.Node)
+            : new SpiffeService(trustDomain, requested, request.Service);
         if (SigningSlots is not null) await SigningSlots.WaitAsync();
         try
         {

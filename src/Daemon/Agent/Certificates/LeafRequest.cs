@@ -10,11 +10,14 @@ internal sealed record LeafRequest
 
     public string Token { get; init; } = "";
 
-    /// <summary>The service to issue the certificate for; empty for an agent certificate.</summary>
+    /// <summary>The service to issue the certificate for; empty for an agent or a mesh gateway.</summary>
     public string Service { get; init; } = "";
 
     /// <summary>The node name, for an agent certificate.</summary>
     public string Node { get; init; } = "";
+
+    /// <summary>Requests the identity that the mesh gateways of the datacenter share.</summary>
+    public bool IsMeshGateway { get; init; }
 
     public IReadOnlyList<string> DnsNames { get; init; } = [];
 
@@ -35,5 +38,6 @@ internal sealed record LeafRequest
 
     /// <summary>The cache key of the certificate that all authorized tokens share. It differs from every <see cref="Key"/>.</summary>
     public string SharedKey => string.Join(
-        '\n', ["shared", Datacenter, Service, Node, .. DnsNames, .. Addresses.Select(static one => one.ToString())]);
+        '\n',
+        [IsMeshGateway ? "gateway" : "shared", Datacenter, Service, Node, .. DnsNames, .. Addresses.Select(static one => one.ToString())]);
 }

@@ -37,7 +37,7 @@ internal sealed class ApiGateway(ProxyContext proxy, IssuedCert leaf, IReadOnlyD
     {
         ApiGatewayListener definition = listeners[0].Definition;
         string[] services = [.. listeners.SelectMany(static listener => listener.Routes).SelectMany(static route => route.ServiceNames)];
-        foreach (string service in services.Where(_services.Add)) ChainClusters.Add(_layout, proxy, leaf, chains[service], new());
+        foreach (string service in services.Where(_services.Add)) new ChainClusters(_layout, proxy, leaf, chains[service], new()).AddAll();
 
         bool isHttp = AppProtocols.IsHttp(definition.Protocol);
         string port = definition.Port.ToString(CultureInfo.InvariantCulture);

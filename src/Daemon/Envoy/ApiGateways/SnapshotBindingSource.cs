@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Envoy.Common;
+using Consul.Fast.Daemon.Envoy.Peers;
 using Consul.Fast.Daemon.Envoy.Snapshot;
 using Consul.Fast.Storage.ConfigEntries;
 
@@ -42,7 +43,10 @@ internal sealed class SnapshotBindingSource(ProxyContext proxy) : IBindingSource
 
     public string? FindProtocol(string service)
     {
-        if (Read(new ChainQuery(service, proxy.Datacenter)) is not { } chain) return null;
+        var query = new ChainQuery(service, proxy.Datacenter);
+        CompiledDiscoveryChain? chain = PeerService.LoadChain(proxy.Snapshot, query);
+        _isLoading |= chain is null && !proxy.Snapshot.IsRejected(query);
+        if (chain is null) return null;
         _chains[service] = BackendChains.WithoutRouter(chain);
         return chain.Protocol;
     }

@@ -26,4 +26,7 @@ internal static class Addresses
     /// <summary>Returns whether Envoy accepts the text as an IP address. .NET also accepts forms such as <c>10.1</c>.</summary>
     public static bool IsIp(string address) => IPAddress.TryParse(address, out IPAddress? parsed)
         && (parsed.AddressFamily == AddressFamily.InterNetworkV6 ? address[0] != '[' : parsed.ToString() == address);
+
+    public static bool IsHostName(string text) =>
+        text.Length > 0 && text.All(static character => char.IsAsciiLetterOrDigit(character) || character is '.' or '-' or '_');
 }

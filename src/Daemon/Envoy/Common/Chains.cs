@@ -25,10 +25,13 @@ internal static class Chains
         chain.GetNode(chain.StartNode).Resolver is { Default: true } resolver
         && chain.GetTarget(resolver.Target) is { Peer: "" } target && target.Service == chain.ServiceName;
 
+    /// <summary>Returns whether <see cref="Peers.PeerService.LoadChain"/> has found no trust bundle for the target's peer.</summary>
+    public static bool IsUntrusted(this DiscoveryTarget target) => target is { Peer.Length: > 0, Name: "" };
+
     /// <summary>Returns the name of a target's cluster. The prefix separates chains that were compiled with different overrides.</summary>
     public static string GetClusterName(this CompiledDiscoveryChain chain, DiscoveryTarget target)
     {
-        string name = target.Peer.Length > 0 ? target.Id : target.Name;
+        string name = target.IsUntrusted() ? target.Id : target.Name;
         return chain.CustomizationHash.Length == 0 ? name : $"{chain.CustomizationHash}~{name}";
     }
 

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Consul.Fast.Daemon.Envoy.EscapeHatches;
+using Consul.Fast.Daemon.Envoy.Peers;
 
 namespace Consul.Fast.Daemon.Envoy.Common;
 
@@ -26,11 +27,22 @@ internal static class ConnectionManagers
     }
 
     /// <summary>Passes the client's certificate on in <c>x-forwarded-client-cert</c>, unless the mesh config entry forbids it.</summary>
-    public static JsonObject WithClientCertificate(this JsonObject filter, ProxyContext proxy, string protocol)
+    /// <param name="peers">The peers whose intentions match that header. Only they make a gRPC service get it.</param>
+    public static JsonObject WithClientCertificate(this JsonObject filter, ProxyContext proxy, string protocol, TrustedPeers peers)
     {
-        if (protocol == AppProtocols.Grpc || proxy.Mesh.Http is { SanitizeXForwardedClientCert: true }) return filter;
+        if (proxy.Mesh.Http is not { SanitizeXForwardedClientCert: true })
+            return protocol == AppProtocols.Grpc && peers.IsEmpty ? filter : ForwardClientCertificate(filter, "APPEND_FORWARD");
+        if (!peers.IsEmpty) proxy.Warn("denying the requests of peers, because SanitizeXForwardedClientCert removes their identity");
+        return filter;
+    }
+
+    /// <summary>Replaces <c>x-forwarded-client-cert</c> with the client's certificate, so that the next proxy can trust it.</summary>
+    public static JsonObject WithOnlyClientCertificate(this JsonObject filter) => ForwardClientCertificate(filter, "SANITIZE_SET");
+
+    private static JsonObject ForwardClientCertificate(JsonObject filter, string mode)
+    {
         JsonNode manager = filter["typed_config"]!;
-        manager["forward_client_cert_details"] = "APPEND_FORWARD";
+        manager["forward_client_cert_details"] = mode;
         manager["set_current_client_cert_details"] =
             new JsonObject { ["subject"] = true, ["cert"] = true, ["chain"] = true, ["dns"] = true, ["uri"] = true };
         return filter;

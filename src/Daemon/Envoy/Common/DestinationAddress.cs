@@ -36,8 +36,6 @@ internal sealed record DestinationAddress(string Service, string Host, long Port
         $"destination.{label}.{service}.default.{proxy.Datacenter}.internal.{proxy.Roots.TrustDomain}";
 
     /// <summary>Returns whether the text is a host name, or an IP address without a zone.</summary>
-    public static bool IsValid(string text) => IsHostName(text) || (Addresses.IsIp(text) && !text.Contains('%', StringComparison.Ordinal));
-
-    private static bool IsHostName(string text) =>
-        text.Length > 0 && text.All(static character => char.IsAsciiLetterOrDigit(character) || character is '.' or '-' or '_');
+    public static bool IsValid(string text) =>
+        Addresses.IsHostName(text) || (Addresses.IsIp(text) && !text.Contains('%', StringComparison.Ordinal));
 }

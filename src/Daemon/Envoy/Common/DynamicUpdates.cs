@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Consul.Fast.Daemon.Envoy.EscapeHatches;
+using Consul.Fast.Daemon.Envoy.Peers;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Envoy.Common;
@@ -25,6 +26,12 @@ internal static class DynamicUpdates
         if (blocker is not null) proxy.Warn($"ignoring {Key}, which {blocker}");
         return blocker is null;
     }
+
+    /// <summary>
+    /// Returns whether the public listener loads its certificates and rules separately. An exported service's listener contains them: if a
+    /// peer's roots arrived before the rules that name trust domains, the peer's services would pass as the local ones.
+    /// </summary>
+    public static bool IsEnabledForInbound(ProxyContext proxy, TrustedPeers peers) => peers.IsEmpty && IsEnabled(proxy);
 
     /// <summary>
     /// Creates the config source of all secrets and rules. Envoy sends no subscription for a known secret with a different source. Without

@@ -11,6 +11,9 @@ internal readonly record struct LbEndpoint(string Address, long Port, bool IsHea
     /// <summary>The failover target whose transport socket the endpoint selects; null for the cluster's own socket.</summary>
     public string? FailoverTarget { get; init; }
 
+    /// <summary>Whether the endpoint has a port, and an IP address or a host name.</summary>
+    public bool IsDialable => Port is > 0 and <= ushort.MaxValue && DestinationAddress.IsValid(Address);
+
     /// <param name="wan">Prefers the WAN addresses.</param>
     /// <param name="onlyPassing">Treats an instance with a warning as unhealthy.</param>
     public static LbEndpoint From(CheckServiceNode instance, bool wan, bool onlyPassing = false)

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Consul.Fast.Daemon.Envoy.Peers;
 using Consul.Fast.Daemon.Envoy.Schema;
 using Consul.Fast.Daemon.Envoy.Snapshot;
 using Consul.Fast.Daemon.Rpc.Messages;
@@ -9,7 +10,11 @@ namespace Consul.Fast.Daemon.Envoy.Common;
 /// <summary>Builds TLS contexts and the transport sockets that hold them.</summary>
 internal static class TlsContexts
 {
+    /// <summary>An identity that no certificate has. An empty list of identities would accept every certificate.</summary>
+    public const string NoIdentity = "spiffe://invalid";
+
     private const string Package = "envoy.extensions.transport_sockets.tls.v3.";
+    private const string SpiffeValidator = "envoy.tls.cert_validator.spiffe";
     private const string NewestVersion = "TLSv1_3";
 
     /// <summary>Builds the transport socket for connections to other proxies.</summary>
@@ -33,13 +38,25 @@ internal static class TlsContexts
         return Upstream(common, sni);
     }
 
-    /// <summary>Builds the transport socket for connections from other proxies, which must present a certificate.</summary>
-    /// <param name="protocol">The protocol to offer with ALPN, or empty.</param>
-    public static JsonObject MeshDownstream(ProxyContext proxy, IssuedCert leaf, string protocol = "")
+    /// <summary>Builds the transport socket for connections to a peer's service, which trusts only that peer's roots.</summary>
+    public static JsonObject PeerUpstream(ProxyContext proxy, IssuedCert leaf, PeerService service)
     {
-        bool isDynamic = DynamicUpdates.IsEnabled(proxy);
+        MeshDirectionalTlsConfig? settings = proxy.Mesh.Tls?.Outgoing;
+        JsonObject common = DynamicUpdates.IsEnabled(proxy) ? FromLeafSecret(proxy, settings) : FromLeaf(proxy, leaf, settings);
+        common["validation_context"] = new JsonObject { ["trusted_ca"] = Inline(service.Peer.Roots) };
+        MatchNames(proxy, common, "URI", service.Connect.Identities.DefaultIfEmpty(NoIdentity));
+        return Upstream(common, service.Connect.Sni);
+    }
+
+    /// <summary>Builds the transport socket for connections from other proxies, which must present a certificate.</summary>
+    /// <param name="peers">The cluster peers whose certificates are accepted besides the local ones.</param>
+    /// <param name="protocol">The protocol to offer with ALPN, or empty.</param>
+    public static JsonObject MeshDownstream(ProxyContext proxy, IssuedCert leaf, TrustedPeers peers, string protocol = "")
+    {
+        bool isDynamic = DynamicUpdates.IsEnabledForInbound(proxy, peers);
         JsonObject common = isDynamic ? FromLeafSecret(proxy, proxy.Mesh.Tls?.Incoming) : FromLeaf(proxy, leaf, proxy.Mesh.Tls?.Incoming);
         if (isDynamic) common["validation_context_sds_secret_config"] = DynamicUpdates.ReferToSecret(DynamicUpdates.RootsSecret);
+        if (!peers.IsEmpty) common["validation_context"] = TrustByDomain(proxy.Roots, peers);
         return Downstream(common, protocol, requireClientCertificate: true);
     }
 
@@ -103,6 +120,19 @@ internal static class TlsContexts
         ["tls_params"] = Parameters(proxy, settings),
         ["tls_certificate_sds_secret_configs"] = new JsonArray(DynamicUpdates.ReferToSecret(DynamicUpdates.LeafSecret)),
     };
+
+    /// <summary>Builds a validation context that verifies a certificate only against the roots of its own trust domain.</summary>
+    private static JsonObject TrustByDomain(IndexedCARoots local, TrustedPeers peers)
+    {
+        JsonArray domains = peers.Items.DistinctBy(static peer => peer.TrustDomain)
+            .Select(static peer => Domain(peer.TrustDomain, peer.Roots))
+            .Append(Domain(local.TrustDomain, local.Roots.Select(static root => root.RootCert)))
+            .OrderBy(static domain => (string?)domain["name"], StringComparer.Ordinal).ToJsonArray();
+        JsonObject config = ProtoJson.Any(Package + "SPIFFECertValidatorConfig", new JsonObject { ["trust_domains"] = domains });
+        return new() { ["custom_validator_config"] = new JsonObject { ["name"] = SpiffeValidator, ["typed_config"] = config } };
+
+        static JsonObject Domain(string name, IEnumerable<string> roots) => new() { ["name"] = name, ["trust_bundle"] = Inline(roots) };
+    }
 
     private static JsonObject RestrictNames(ProxyContext proxy, JsonObject validation, string type, IEnumerable<string> names)
     {

@@ -35,13 +35,25 @@ internal static class GatewayClusters
         Action<JsonObject>? customize = null)
     {
         if (connectTimeoutNs <= 0) connectTimeoutNs = ReadConnectTimeout(proxy);
-        TargetSummary? summary = proxy.Snapshot.Get(target);
-        JsonObject cluster = summary?.Hostname is { } endpoint
+        LbEndpoint? hostname = FindHostname(proxy, name, target);
+        JsonObject cluster = hostname is { } endpoint
             ? CreateDns(proxy, name, connectTimeoutNs, endpoint.ToJson()) : Clusters.Eds(proxy, name, connectTimeoutNs);
-        if (summary is { HasOtherAddresses: true })
-            proxy.Warn($"cluster {name} uses only {summary.Hostname?.Address}; a host name cannot be combined with other addresses");
         customize?.Invoke(cluster);
-        layout.AddCluster(cluster, summary?.Hostname is null ? new GatewayAssignmentQuery(name, target) : null);
+        layout.AddCluster(cluster, hostname is null ? new GatewayAssignmentQuery(name, target) : null);
+    }
+
+    /// <summary>Returns an EDS cluster, or a DNS cluster with the same settings if the target has a host name.</summary>
+    public static JsonObject ResolveHostname(ProxyContext proxy, JsonObject cluster, GatewayTarget target)
+    {
+        string name = (string)cluster["name"]!;
+        if (FindHostname(proxy, name, target) is not { } endpoint) return cluster;
+        JsonObject dns = CreateDns(proxy, name, connectTimeoutNs: 0, endpoint.ToJson());
+        foreach ((string field, JsonNode? value) in cluster)
+        {
+            if (field is not ("type" or "eds_cluster_config" or "load_assignment")) dns[field] = value?.DeepClone();
+        }
+
+        return dns;
     }
 
     /// <summary>Builds the cluster for one address of a destination.</summary>
@@ -53,6 +65,14 @@ internal static class GatewayClusters
         cluster["outlier_detection"] = Clusters.OutlierDetection(check: null);
         cluster["load_assignment"] = Assignments.Inline(address.Sni, endpoint);
         return cluster;
+    }
+
+    private static LbEndpoint? FindHostname(ProxyContext proxy, string cluster, GatewayTarget target)
+    {
+        TargetSummary? summary = proxy.Snapshot.Get(target);
+        if (summary is { HasOtherAddresses: true })
+            proxy.Warn($"cluster {cluster} uses only {summary.Hostname?.Address}; a host name cannot be combined with other addresses");
+        return summary?.Hostname;
     }
 
     private static long ReadConnectTimeout(ProxyContext proxy) => proxy.Config.Milliseconds("connect_timeout_ms") ?? 0;

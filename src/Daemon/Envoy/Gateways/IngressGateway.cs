@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Consul.Fast.Daemon.Envoy.Common;
+using Consul.Fast.Daemon.Envoy.Peers;
 using Consul.Fast.Daemon.Envoy.Snapshot;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Storage.ConfigEntries;
@@ -24,7 +25,7 @@ internal sealed class IngressGateway(ProxyContext proxy, IngressGatewayConfigEnt
         IssuedCert? leaf = snapshot.Get(new LeafQuery(name, string.Join(',', IngressTls.FindDnsNames(entry, snapshot.Agent))));
         // Without a chain that is still loading, a reconnecting Envoy would lose the service's listener.
         int loading = links.Select(link => new ChainQuery(link.Service, proxy.Datacenter))
-            .Count(chain => snapshot.Get(chain) is null && !snapshot.IsRejected(chain));
+            .Count(chain => PeerService.LoadChain(snapshot, chain) is null && !snapshot.IsRejected(chain));
         if (leaf is null || loading > 0) return null;
 
         var gateway = new IngressGateway(proxy, entry, leaf);
@@ -38,7 +39,7 @@ internal sealed class IngressGateway(ProxyContext proxy, IngressGatewayConfigEnt
         foreach (GatewayService link in links.Where(link => link.Port == listener.Port && link.Protocol == listener.Protocol))
         {
             if (GatewayLinks.FindSettings(listener.Services ?? [], static service => service.Name, link) is { } settings
-                && proxy.Snapshot.Get(new ChainQuery(link.Service, proxy.Datacenter)) is { } chain)
+                && PeerService.LoadChain(proxy.Snapshot, new ChainQuery(link.Service, proxy.Datacenter)) is { } chain)
             {
                 yield return new Backend(settings with { Name = link.Service }, chain);
             }
@@ -56,7 +57,7 @@ internal sealed class IngressGateway(ProxyContext proxy, IngressGatewayConfigEnt
 
         if (backends.Length == 0) return;
         foreach ((IngressService service, CompiledDiscoveryChain chain) in backends)
-            ChainClusters.Add(_layout, proxy, leaf, chain, IngressLimits.Merge(service, entry.Defaults ?? new()));
+            new ChainClusters(_layout, proxy, leaf, chain, IngressLimits.Merge(service, entry.Defaults ?? new())).AddAll();
         bool isHttp = AppProtocols.IsHttp(listener.Protocol);
         JsonObject[] chains = isHttp ? [.. CreateHttpChains(listener, tls, backends)] : [CreateTcpChain(tls, backends[0].Chain)];
         foreach (string address in GatewayListeners.FindAddresses(proxy).Select(static bind => bind.Value.Address).Distinct())

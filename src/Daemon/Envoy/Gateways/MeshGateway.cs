@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Consul.Fast.Daemon.Envoy.Common;
+using Consul.Fast.Daemon.Envoy.Peers;
 using Consul.Fast.Daemon.Envoy.Snapshot;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.ConfigEntries;
@@ -7,7 +8,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Envoy.Gateways;
 
-/// <summary>A mesh gateway forwards TLS connections by SNI, without decrypting them, to local services and to other datacenters.</summary>
+/// <summary>A mesh gateway forwards TLS connections by SNI to local services, to other datacenters and to cluster peers.</summary>
 internal sealed class MeshGateway(ProxyContext proxy)
 {
     private readonly ProxyLayoutBuilder _layout = new();
@@ -32,7 +33,13 @@ internal sealed class MeshGateway(ProxyContext proxy)
         foreach (string datacenter in datacenters.Union(federated ?? []).Except([proxy.Datacenter]).Order(StringComparer.Ordinal))
             gateway.AddDatacenter(datacenter, exposesServers);
         if (exposesServers) gateway.AddServers(servers);
-        foreach ((string name, ServiceAddress address) in GatewayListeners.FindAddresses(proxy)) gateway.AddListener(name, address);
+        var peerings = new GatewayPeerings(gateway._layout, proxy);
+        peerings.AddBackends();
+
+        // A listener that lacks a filter chain would replace the complete one, and close that chain's connections.
+        gateway._layout.IsPartial |= peerings.IsLoading;
+        foreach ((string name, ServiceAddress address) in peerings.IsLoading ? [] : GatewayListeners.FindAddresses(proxy))
+            gateway.AddListener(name, address, peerings.CreateFilterChains(name));
         return gateway._layout.Build();
     }
 
@@ -77,14 +84,14 @@ internal sealed class MeshGateway(ProxyContext proxy)
         }
     }
 
-    private void AddListener(string name, ServiceAddress address)
+    private void AddListener(string name, ServiceAddress address, IEnumerable<JsonObject> peeringChains)
     {
         IEnumerable<JsonObject> chains = _routes.Select(route => Listeners
             .FilterChain(Listeners.TcpProxy($"{route.Stats}.{name}.{route.Datacenter}", route.Cluster)).ForServerNames(route.ServerName));
         // Every other connection goes to the cluster that its SNI names.
         JsonObject local = Listeners.FilterChain(
             Listeners.Filter("network.sni_cluster", "SniCluster"), Listeners.TcpProxy($"mesh_gateway_local.{name}", cluster: ""));
-        JsonObject listener = Listeners.Create(name, address.Address, address.Port, direction: null, chains.Append(local));
+        JsonObject listener = Listeners.Create(name, address.Address, address.Port, direction: null, [.. peeringChains, .. chains, local]);
         _layout.AddListener(listener.WithTlsInspector().WithAccessLogs(proxy));
     }
 

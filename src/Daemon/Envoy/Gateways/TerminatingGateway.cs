@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Consul.Fast.Daemon.Envoy.Common;
 using Consul.Fast.Daemon.Envoy.Jwt;
+using Consul.Fast.Daemon.Envoy.Peers;
 using Consul.Fast.Daemon.Envoy.Rbac;
 using Consul.Fast.Daemon.Envoy.Schema;
 using Consul.Fast.Daemon.Envoy.Sidecar;
@@ -45,15 +46,15 @@ internal sealed class TerminatingGateway(ProxyContext proxy)
         var certificate = new LeafQuery(service.Name);
         IssuedCert? leaf = snapshot.Get(certificate);
         if (snapshot.IsRejected(certificate)) proxy.Warn($"omitting {service.Name}; the gateway's token needs service:write on it");
-        IReadOnlyList<Intention>? intentions = snapshot.Get(new IntentionsQuery(service.Name));
+        var access = InboundAccess.Load(snapshot, service.Name);
         ServiceConfigResponse? settings = snapshot.Get(new CentralConfigQuery(service.Name));
         IReadOnlyList<IConfigEntry>? resolvers = snapshot.Get(new ConfigEntriesQuery(ConfigEntryKinds.ServiceResolver, service.Name));
-        if (leaf is null || intentions is null || settings is null || resolvers is null) return;
-        if (JwtProviders.AreLoading(snapshot, intentions) || IsBlockedByExtension(service.Name, settings)) return;
+        if (leaf is null || access is null || settings is null || resolvers is null) return;
+        if (JwtProviders.AreLoading(snapshot, access.Intentions) || IsBlockedByExtension(service.Name, settings)) return;
 
         if (service is { CaFile: "", Sni.Length: > 0 }) proxy.Warn($"ignoring the SNI of {service.Name}; TLS requires CAFile");
-        var enforcer = new IntentionEnforcer(snapshot, intentions, proxy.Mesh, proxy.Version);
-        var backend = new TerminatedService(service, AppProtocols.Read(proxy, service.Name, settings), leaf, enforcer);
+        var enforcer = new IntentionEnforcer(snapshot, access, proxy.Mesh, proxy.Version);
+        var backend = new TerminatedService(service, AppProtocols.Read(proxy, service.Name, settings), leaf, enforcer, access.Peers);
         if (backend.IsHttp) JwksClusters.Add(_layout, proxy, enforcer.Providers);
         if (isInCatalog) AddInstances(backend, resolvers is [ServiceResolverConfigEntry resolver] ? resolver : new());
         foreach (DestinationAddress address in DestinationAddress.FindAll(proxy, service.Name, settings.Destination))
@@ -83,6 +84,8 @@ internal sealed class TerminatingGateway(ProxyContext proxy)
 
     private void AddInstances(TerminatedService backend, ServiceResolverConfigEntry resolver)
     {
+        // A mesh gateway passes a peer's TCP connections on with their SNI. They belong to the first cluster, which has no subset name.
+        IEnumerable<string> peerNames = backend.IsHttp ? [] : backend.Peers.GetServerNames(backend.Link.Name);
         foreach ((string name, ServiceTarget target) in GatewayClusters.ForService(proxy, backend.Link.Name, resolver, connect: false))
         {
             GatewayClusters.Add(_layout, proxy, name, target, resolver.ConnectTimeoutNs, cluster =>
@@ -90,12 +93,14 @@ internal sealed class TerminatingGateway(ProxyContext proxy)
                 Clusters.SetLoadBalancer(cluster, resolver.LoadBalancer);
                 Connect(cluster, backend);
             });
-            AddChain(name, backend, new JsonObject
+            var action = new JsonObject
             {
                 ["auto_host_rewrite"] = backend.Link.DisableAutoHostRewrite ? null : true,
                 ["hash_policy"] = ChainRoutes.HashPolicies(resolver.LoadBalancer),
                 ["timeout"] = resolver.RequestTimeoutNs > 0 ? ProtoJson.Duration(resolver.RequestTimeoutNs) : null,
-            });
+            };
+            AddChain(name, backend, action, peerNames);
+            peerNames = [];
         }
     }
 
@@ -108,7 +113,7 @@ internal sealed class TerminatingGateway(ProxyContext proxy)
 
     /// <summary>Adds the filter chain, and for HTTP the routes, that lead to the cluster with this name.</summary>
     /// <param name="action">The settings of the route's action, without the cluster.</param>
-    private void AddChain(string name, TerminatedService backend, JsonObject action)
+    private void AddChain(string name, TerminatedService backend, JsonObject action, params IEnumerable<string> otherServerNames)
     {
         (string protocol, string stats) = (backend.Protocol, $"upstream.{backend.Link.Name}.default.{proxy.Datacenter}");
         if (backend.IsHttp)
@@ -118,12 +123,13 @@ internal sealed class TerminatingGateway(ProxyContext proxy)
         }
 
         JsonObject chain = Listeners.FilterChain(backend.IsHttp
-            ? ConnectionManagers.WithRds(proxy, stats, protocol, name).WithTracing(proxy).WithClientCertificate(proxy, protocol)
+            ? ConnectionManagers.WithRds(proxy, stats, protocol, name).WithTracing(proxy)
+                .WithClientCertificate(proxy, protocol, backend.Peers)
             : Listeners.TcpProxy(stats, name));
-        chain["transport_socket"] = TlsContexts.MeshDownstream(proxy, backend.Leaf);
+        chain["transport_socket"] = TlsContexts.MeshDownstream(proxy, backend.Leaf, backend.Peers);
         backend.Enforcer.Protect(chain, backend.IsHttp);
         // Like the cluster, the chain belongs to the first service if a subset and a service with a dot have the same name.
-        _chains.TryAdd(name, chain.ForServerNames(name));
+        _chains.TryAdd(name, chain.ForServerNames([name, .. otherServerNames]));
     }
 
     private JsonObject OriginateTls(LinkedService service)
@@ -153,7 +159,8 @@ internal sealed class TerminatingGateway(ProxyContext proxy)
     }
 
     /// <summary>A linked service, with the identity and the intentions that all its filter chains share.</summary>
-    private sealed record TerminatedService(LinkedService Link, string Protocol, IssuedCert Leaf, IntentionEnforcer Enforcer)
+    private sealed record TerminatedService(
+        LinkedService Link, string Protocol, IssuedCert Leaf, IntentionEnforcer Enforcer, TrustedPeers Peers)
     {
         public bool IsHttp => AppProtocols.IsHttp(Protocol);
     }

@@ -28,7 +28,10 @@ internal sealed record Destination(ListenerName? Name, CompiledDiscoveryChain? C
     public DiscoveryGraphNode? FindResolver(string targetId) =>
         Chain?.Nodes.Select(static pair => pair.Value).FirstOrDefault(node => node.Resolver?.Target == targetId);
 
-    /// <summary>Returns the targets of a resolver in failover order, without those in cluster peers, which are not supported.</summary>
+    /// <summary>
+    /// Returns the targets of a resolver in failover order, without those in cluster peers: a gRPC client has no peer's roots, and cannot
+    /// send the SNI that the peer's gateway needs.
+    /// </summary>
     public IEnumerable<DiscoveryTarget> GetTargets(DiscoveryGraphNode? node) =>
         node?.Resolver is { } resolver ? Chain!.GetTargets(resolver).Where(static target => target.Peer.Length == 0) : [];
 

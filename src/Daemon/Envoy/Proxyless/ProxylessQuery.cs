@@ -14,9 +14,6 @@ internal sealed record ProxylessQuery(ResourceType Type, string Name) : DerivedQ
     /// <summary>The key of the certificate provider in the client's bootstrap.</summary>
     private const string CertificateProvider = "consul";
 
-    /// <summary>An identity that no certificate has. An empty list of identities would accept every certificate.</summary>
-    private const string NoIdentity = "spiffe://invalid";
-
     /// <summary>The Go and Java clients reject a cluster whose transport socket has another name.</summary>
     private const string TransportSocketName = "envoy.transport_sockets.tls";
 
@@ -47,8 +44,8 @@ internal sealed record ProxylessQuery(ResourceType Type, string Name) : DerivedQ
             ["validation_context"] = new JsonObject
             {
                 ["ca_certificate_provider_instance"] = new JsonObject { ["instance_name"] = CertificateProvider },
-                ["match_subject_alt_names"] =
-                    identities.Distinct().DefaultIfEmpty(NoIdentity).Select(static id => new JsonObject { ["exact"] = id }).ToJsonArray(),
+                ["match_subject_alt_names"] = identities.Distinct().DefaultIfEmpty(TlsContexts.NoIdentity)
+                    .Select(static id => new JsonObject { ["exact"] = id }).ToJsonArray(),
             },
         },
         sni: "");

@@ -1,20 +1,19 @@
-using Consul.Fast.Storage.ConfigEntries;
-
 namespace Consul.Fast.Daemon.Envoy.Rbac;
 
 /// <summary>What RBAC rules allow each source, in a form that can be compared. Immutable.</summary>
 /// <param name="exceptions">
-/// For each named source, the matchers of the requests that differ from the default action. The wildcard stands for all other sources.
+/// For each named source, the matchers of the requests that differ from the default action. A wildcard stands for all other sources of
+/// its trust domain. Every trusted peer has a wildcard, and the sources of other peers cannot connect.
 /// </param>
-internal sealed class AccessSummary(bool defaultAllow, IReadOnlyDictionary<string, string[]> exceptions)
+internal sealed class AccessSummary(bool defaultAllow, IReadOnlyDictionary<RbacSource, string[]> exceptions)
 {
     /// <summary>The matcher of a policy that applies to every connection and request.</summary>
     public const string Everything = """{"any":true}""";
 
     private readonly bool _defaultAllow = defaultAllow;
-    private readonly IReadOnlyDictionary<string, string[]> _exceptions = exceptions;
+    private readonly IReadOnlyDictionary<RbacSource, string[]> _exceptions = exceptions;
 
-    public static AccessSummary DenyAll { get; } = new(defaultAllow: false, new Dictionary<string, string[]>());
+    public static AccessSummary DenyAll { get; } = new(defaultAllow: false, new Dictionary<RbacSource, string[]>());
 
     /// <summary>Returns false only if <paramref name="next"/> allows everything that these rules allow.</summary>
     public bool MayLoseAccess(AccessSummary next)
@@ -26,6 +25,7 @@ internal sealed class AccessSummary(bool defaultAllow, IReadOnlyDictionary<strin
 
     private static bool Covers(string[] matchers, string[] others) => matchers.Contains(Everything) || !others.Except(matchers).Any();
 
-    private string[] Find(string source) =>
-        _exceptions.GetValueOrDefault(source) ?? _exceptions.GetValueOrDefault(ConfigEntryKinds.Wildcard) ?? [];
+    private string[] Find(RbacSource source) =>
+        _exceptions.GetValueOrDefault(source) ?? _exceptions.GetValueOrDefault(RbacSource.All(source.PeerDomain))
+        ?? (_defaultAllow && source.PeerDomain.Length > 0 ? [Everything] : []);
 }

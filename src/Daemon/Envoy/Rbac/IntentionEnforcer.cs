@@ -10,20 +10,19 @@ using Consul.Fast.Storage.ConfigEntries;
 namespace Consul.Fast.Daemon.Envoy.Rbac;
 
 /// <summary>Makes inbound filter chains enforce the intentions of one destination.</summary>
-/// <param name="intentions">Highest precedence first.</param>
-internal sealed class IntentionEnforcer(
-    IMeshSnapshot snapshot, IReadOnlyList<Intention> intentions, MeshConfigEntry? mesh, EnvoyVersion version)
+internal sealed class IntentionEnforcer(IMeshSnapshot snapshot, InboundAccess access, MeshConfigEntry? mesh, EnvoyVersion version)
 {
     private readonly JwtProviders _providers = new(snapshot);
 
     /// <summary>The JWT providers of the HTTP rules. The caller adds their clusters.</summary>
     public IReadOnlyList<JwtProviderConfigEntry> Providers => _providers.FindAll(EnforcedIntentions);
 
-    private RbacRules Rules => new(snapshot.Agent.IntentionsAllowByDefault, _providers, version);
+    private RbacRules Rules => new(snapshot.Agent.IntentionsAllowByDefault, _providers, access.Peers, version);
 
-    /// <summary>Intentions for cluster peers are left out: no peer's CA is trusted, so its services cannot connect.</summary>
-    private IEnumerable<Intention> EnforcedIntentions =>
-        intentions.Where(static intention => intention.SourcePeer.Length == 0).Select(DenyIfUnenforceable);
+    /// <summary>The services of a peer to which the destination is not exported cannot connect, so their intentions are left out.</summary>
+    private IEnumerable<Intention> EnforcedIntentions => access.Intentions
+        .Where(intention => intention.SourcePeer.Length == 0 || access.Peers.Find(intention.SourcePeer) is not null)
+        .Select(DenyIfUnenforceable);
 
     /// <summary>Puts an RBAC filter before the other filters. A chain without a connection manager gets the network filter.</summary>
     /// <param name="isHttp">Whether the destination's protocol is HTTP, HTTP/2 or gRPC.</param>
@@ -44,7 +43,7 @@ internal sealed class IntentionEnforcer(
 
     public JsonObject BuildRules(bool isHttp)
     {
-        foreach (Intention intention in intentions)
+        foreach (Intention intention in access.Intentions)
         {
             if (!isHttp && intention is { Jwt: not null, Action: SourceIntention.Allow })
                 WarnOfDenial(intention, "a JWT can be verified only if the protocol is http, http2 or grpc");

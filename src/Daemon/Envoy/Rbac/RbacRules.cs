@@ -1,8 +1,9 @@
 using System.Text.Json.Nodes;
 using Consul.Fast.Daemon.Envoy.Jwt;
+using Consul.Fast.Daemon.Envoy.Peers;
 using Consul.Fast.Daemon.Envoy.Resources;
-using Consul.Fast.Daemon.Mesh;
 using Consul.Fast.Storage.ConfigEntries;
+using static Consul.Fast.Daemon.Envoy.Rbac.RbacOperators;
 
 namespace Consul.Fast.Daemon.Envoy.Rbac;
 
@@ -11,67 +12,70 @@ namespace Consul.Fast.Daemon.Envoy.Rbac;
 /// the default action, and each excludes what takes precedence over it.
 /// </summary>
 /// <remarks>A JWT requirement only narrows an allow: without the token, the request is denied, whatever the default action.</remarks>
-internal sealed class RbacRules(bool defaultAllow, JwtProviders providers, EnvoyVersion version)
+internal sealed class RbacRules(bool defaultAllow, JwtProviders providers, TrustedPeers peers, EnvoyVersion version)
 {
-    private const string AnySegment = "[^/]+";
-
-    // Permissions and principals have the same operators under different names, such as and_rules and and_ids.
-    private const string Rule = "rule";
-    private const string Id = "id";
-
-    /// <param name="intentions">Local sources only, highest precedence first.</param>
+    /// <param name="intentions">Highest precedence first. The sources of peers that are not trusted are skipped.</param>
     /// <param name="isHttp">Whether requests can be inspected. Otherwise an intention with permissions or a JWT denies.</param>
     public JsonObject Build(IEnumerable<Intention> intentions, bool isHttp)
     {
         var policies = new JsonObject();
+        var principals = new RbacPrincipals(peers, isHttp, version);
         var connectionPrincipals = new List<JsonNode?>();
-        var earlierSources = new List<string>();
-        foreach ((string source, JsonArray requests, bool isLayer7, IntentionJwtRequirement? jwt) in FindExceptions(intentions, isHttp))
+        var earlierSources = new Stack<RbacSource>();
+        foreach ((RbacSource source, JsonArray requests, bool isLayer7, IntentionJwtRequirement? jwt) in FindExceptions(intentions, isHttp))
         {
             if (requests.Count > 0)
             {
-                JsonNode principal = source == ConfigEntryKinds.Wildcard ? MatchOtherSources(earlierSources) : MatchSource(source);
+                JsonNode principal = principals.Match(
+                    source, source.IsWildcard ? earlierSources.Where(earlier => earlier.PeerDomain == source.PeerDomain) : []);
                 if (jwt is not null) principal = MatchAll([principal, MatchToken(jwt, Id)], Id);
                 string name = $"consul-intentions-layer7-{policies.Count + connectionPrincipals.Count}";
                 if (isLayer7) policies[name] = Policy([principal], requests);
                 else connectionPrincipals.Add(principal);
             }
 
-            earlierSources.Add(source);
+            earlierSources.Push(source);
         }
 
+        // A peer chooses its certificates and its route, and must not be able to avoid the intentions that deny it.
+        if (defaultAllow && !peers.IsEmpty) connectionPrincipals.Add(principals.MatchUnidentified());
         if (connectionPrincipals.Count > 0) policies["consul-intentions-layer4"] = Policy([.. connectionPrincipals], new(MatchAll([])));
         return new JsonObject { ["action"] = defaultAllow ? "DENY" : "ALLOW", ["policies"] = policies };
     }
 
     /// <inheritdoc cref="Build"/>
-    public AccessSummary Summarize(IEnumerable<Intention> intentions, bool isHttp) => new(
-        defaultAllow,
-        FindExceptions(intentions, isHttp).ToDictionary(
+    public AccessSummary Summarize(IEnumerable<Intention> intentions, bool isHttp)
+    {
+        Dictionary<RbacSource, string[]> exceptions = FindExceptions(intentions, isHttp).ToDictionary(
             static found => found.Source,
-            found => found.Requests.Select(matcher => matcher!.ToJsonString() + Describe(found.Jwt)).ToArray()));
+            found => found.Requests.Select(matcher => matcher!.ToJsonString() + Describe(found.Jwt)).ToArray());
+        foreach (string domain in peers.Domains) exceptions.TryAdd(RbacSource.All(domain), []);
+        return new AccessSummary(defaultAllow, exceptions);
+    }
 
     private string Describe(IntentionJwtRequirement? jwt) => jwt is null ? "" : MatchToken(jwt, Id).ToJsonString();
 
     /// <summary>Returns the exceptions of each source, highest precedence first.</summary>
     private IEnumerable<SourceExceptions> FindExceptions(IEnumerable<Intention> intentions, bool isHttp)
     {
-        foreach (Intention intention in intentions.DistinctBy(static intention => intention.SourceName))
+        HashSet<RbacSource> seen = [];
+        foreach (Intention intention in intentions)
         {
-            yield return FindExceptions(intention, isHttp);
+            if ((intention.SourcePeer.Length == 0 ? "" : peers.Find(intention.SourcePeer)?.TrustDomain) is not { } domain) continue;
+            var source = new RbacSource(domain, intention.SourceName);
 
-            // The wildcard matches every source, so the intentions after it never apply.
-            if (intention.SourceName == ConfigEntryKinds.Wildcard) yield break;
+            // A wildcard matches every source of its trust domain, so the later intentions for that domain never apply.
+            if (!seen.Contains(RbacSource.All(domain)) && seen.Add(source)) yield return FindExceptions(source, intention, isHttp);
         }
     }
 
-    private SourceExceptions FindExceptions(Intention intention, bool isHttp)
+    private SourceExceptions FindExceptions(RbacSource source, Intention intention, bool isHttp)
     {
         bool isPerRequest = IntentionDecision.IsPerRequest(intention);
         if (!isHttp || !isPerRequest)
         {
             bool isException = IsException(isPerRequest ? SourceIntention.Deny : intention.Action);
-            return new(intention.SourceName, isException ? new JsonArray(MatchAll([])) : [], IsLayer7: false);
+            return new(source, isException ? new JsonArray(MatchAll([])) : [], IsLayer7: false);
         }
 
         IReadOnlyList<IntentionPermission> permissions = intention.Permissions ?? [];
@@ -79,30 +83,17 @@ internal sealed class RbacRules(bool defaultAllow, JwtProviders providers, Envoy
         if (defaultAllow)
         {
             if (intention.Jwt is { } jwt) requests.Insert(0, MatchOthers(MatchToken(jwt, Rule)));
-            return new(intention.SourceName, requests, IsLayer7: true);
+            return new(source, requests, IsLayer7: true);
         }
 
         bool isLayer7 = permissions.Count > 0;
-        return new(intention.SourceName, isLayer7 ? requests : new JsonArray(MatchAll([])), isLayer7, intention.Jwt);
+        return new(source, isLayer7 ? requests : new JsonArray(MatchAll([])), isLayer7, intention.Jwt);
     }
 
     private static JsonObject Policy(JsonNode?[] principals, JsonArray permissions) =>
         new() { ["principals"] = new JsonArray(principals), ["permissions"] = permissions };
 
     private bool IsException(string action) => (action == SourceIntention.Allow) != defaultAllow;
-
-    private JsonNode MatchOtherSources(List<string> excluded) => MatchAll(
-        [MatchSource(ConfigEntryKinds.Wildcard), .. Enumerable.Reverse(excluded).Select(source => MatchOthers(MatchSource(source), Id))],
-        Id);
-
-    /// <summary>Matches the URI in the source's certificate, in any trust domain and datacenter.</summary>
-    private JsonObject MatchSource(string source)
-    {
-        string service = source == ConfigEntryKinds.Wildcard ? AnySegment : Matchers.EscapeRegex(UriPath.Escape(source));
-        string pattern = $"^spiffe://{AnySegment}/ns/{SpiffeService.DefaultNamespace}/dc/{AnySegment}/svc/{service}$";
-        var name = new JsonObject { ["safe_regex"] = Matchers.Regex(pattern, version) };
-        return new JsonObject { ["authenticated"] = new JsonObject { ["principal_name"] = name } };
-    }
 
     /// <summary>Matches the requests whose first matching permission differs from the default action.</summary>
     private JsonArray MatchExceptions(IReadOnlyList<IntentionPermission> permissions)
@@ -134,7 +125,7 @@ internal sealed class RbacRules(bool defaultAllow, JwtProviders providers, Envoy
             alternatives.Add(MatchAll([JwtFilter.MatchClaim(provider, ["iss"], provider.Issuer), .. claims], kind));
         }
 
-        return alternatives.Count == 0 ? MatchOthers(MatchAll([]), kind) : Combine("or", [.. alternatives], kind);
+        return MatchAny([.. alternatives], kind);
     }
 
     private JsonNode MatchRequest(IntentionHttpPermission? http)
@@ -153,15 +144,7 @@ internal sealed class RbacRules(bool defaultAllow, JwtProviders providers, Envoy
         return MatchAll([.. rules]);
     }
 
-    private static JsonNode MatchAll(JsonNode[] matchers, string kind = Rule) =>
-        matchers.Length == 0 ? new JsonObject { ["any"] = true } : Combine("and", matchers, kind);
-
-    private static JsonObject MatchOthers(JsonNode matcher, string kind = Rule) => new() { [$"not_{kind}"] = matcher };
-
-    private static JsonNode Combine(string operation, JsonNode[] matchers, string kind) => matchers is [var only]
-        ? only : new JsonObject { [$"{operation}_{kind}s"] = new JsonObject { [$"{kind}s"] = new JsonArray(matchers) } };
-
     /// <param name="Requests">The matchers of the source's requests that differ from the default action.</param>
     /// <param name="Jwt">The token that each of those requests must also have, if any.</param>
-    private sealed record SourceExceptions(string Source, JsonArray Requests, bool IsLayer7, IntentionJwtRequirement? Jwt = null);
+    private sealed record SourceExceptions(RbacSource Source, JsonArray Requests, bool IsLayer7, IntentionJwtRequirement? Jwt = null);
 }

@@ -6,7 +6,7 @@ namespace Consul.Fast.Daemon.Envoy.Resources;
 /// <summary>The resources of a sidecar with <c>envoy_dynamic_updates</c> that change without draining a listener or a cluster.</summary>
 /// <param name="Roots">Null if there is nothing valid to send. Envoy then keeps its previous secret.</param>
 /// <param name="Leaf">Null like <paramref name="Roots"/>.</param>
-/// <param name="Intentions">Null if the sidecar has no public listener.</param>
+/// <param name="Intentions">Null if the sidecar has no public listener, or one that contains its rules.</param>
 internal sealed record DynamicResources(XdsResource? Roots, XdsResource? Leaf, DynamicIntentions? Intentions)
 {
     public static DynamicResources None { get; } = new(null, null, null);

@@ -3,9 +3,9 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
 using Consul.Fast.Daemon.Envoy.Common;
 using Consul.Fast.Daemon.Envoy.Jwt;
+using Consul.Fast.Daemon.Envoy.Rbac;
 using Consul.Fast.Daemon.Envoy.Resources;
 using Consul.Fast.Daemon.Envoy.Snapshot;
-using Consul.Fast.Storage.ConfigEntries;
 
 namespace Consul.Fast.Daemon.Envoy.Sidecar;
 
@@ -20,12 +20,13 @@ internal sealed record DynamicResourcesQuery(string ProxyId, EnvoyVersion Versio
         if (!DynamicUpdates.IsEnabled(proxy)) return DynamicResources.None;
 
         string service = registration.Proxy.DestinationServiceName;
-        IReadOnlyList<Intention>? intentions = snapshot.Get(new IntentionsQuery(service));
-        if (snapshot.Get(new LeafQuery(service)) is not { } leaf || intentions is null) return null;
-        if (JwtProviders.AreLoading(snapshot, intentions)) return null;
+        var access = InboundAccess.Load(snapshot, service);
+        if (snapshot.Get(new LeafQuery(service)) is not { } leaf || access is null) return null;
+        if (JwtProviders.AreLoading(snapshot, access.Intentions)) return null;
+        bool hasListener = DynamicUpdates.IsEnabledForInbound(proxy, access.Peers) && !UnsupportedSettings.Check(proxy).Inbound;
         return new DynamicResources(
             snapshot.Get(new RootsSecretQuery()), snapshot.Get(new LeafSecretQuery(service)),
-            UnsupportedSettings.Check(proxy).Inbound ? null : new PublicListener(proxy, leaf, intentions).CreateDynamic(RouteName));
+            hasListener ? new PublicListener(proxy, leaf, access).CreateDynamic(RouteName) : null);
     }
 }
 

@@ -2,8 +2,8 @@ using System.Text.Json.Nodes;
 using Consul.Fast.Daemon.Envoy.Common;
 using Consul.Fast.Daemon.Envoy.EscapeHatches;
 using Consul.Fast.Daemon.Envoy.Jwt;
+using Consul.Fast.Daemon.Envoy.Rbac;
 using Consul.Fast.Daemon.Rpc.Messages;
-using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Envoy.Sidecar;
@@ -25,11 +25,11 @@ internal sealed class InboundResources(ProxyLayoutBuilder layout, ProxyContext p
         ? EscapeHatch.Cluster(LocalClusterKey, json) : CreateCluster(LocalCluster, _settings.LocalServicePort, _protocol));
 
     /// <summary>Adds the public listener, unless <see cref="DynamicResourcesQuery"/> creates it, and the clusters for JWT keys.</summary>
-    public void AddPublicListener(IssuedCert leaf, IReadOnlyList<Intention> intentions)
+    public void AddPublicListener(IssuedCert leaf, InboundAccess access)
     {
-        var listener = new PublicListener(proxy, leaf, intentions);
+        var listener = new PublicListener(proxy, leaf, access);
         JwksClusters.Add(layout, proxy, listener.Providers);
-        if (!DynamicUpdates.IsEnabled(proxy)) layout.AddListener(listener.CreateInline());
+        if (!DynamicUpdates.IsEnabledForInbound(proxy, access.Peers)) layout.AddListener(listener.CreateInline());
     }
 
     /// <summary>Adds a listener for one path, without TLS or intentions.</summary>

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Consul.Fast.Daemon.Envoy.Common;
+using Consul.Fast.Daemon.Envoy.Peers;
 using Consul.Fast.Daemon.Mesh;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Storage.ConfigEntries;
@@ -26,15 +27,12 @@ internal sealed class OutboundListener(ProxyContext proxy, IssuedCert leaf)
     {
         IEnumerable<string> assigned = [.. chain.AutoVirtualIps ?? [], .. chain.ManualVirtualIps ?? []];
         IEnumerable<string>? tagged = proxy.Snapshot.Get(new VirtualIpsQuery(chain.ServiceName, chain.Datacenter));
-        List<string> addresses = [];
-        foreach (string address in assigned.Union(tagged ?? []).Where(Addresses.IsIp))
-        {
-            if (_virtualIps.Add(address)) addresses.Add(address);
-            else proxy.Warn($"ignoring the virtual IP {address} of upstream {chain.ServiceName}, because another upstream has it too");
-        }
-
-        if (addresses.Count > 0) AddChain(addresses, filter);
+        AddVirtualIps(chain.ServiceName, assigned.Union(tagged ?? []), filter);
     }
+
+    /// <inheritdoc cref="AddVirtualIps(CompiledDiscoveryChain, JsonObject)"/>
+    public void AddVirtualIps(PeerService service, JsonObject filter) =>
+        AddVirtualIps(service.Label, proxy.Snapshot.Get(new PeerVirtualIpsQuery(service.Instances))!, filter);
 
     /// <summary>Wraps the connections to instances that are dialed directly in mutual TLS, without load balancing.</summary>
     public void AddDialedInstances(CompiledDiscoveryChain chain)
@@ -82,6 +80,18 @@ internal sealed class OutboundListener(ProxyContext proxy, IssuedCert leaf)
         listener["default_filter_chain"] = fallback;
         listener["listener_filters"] = new[] { Listeners.OriginalDestinationFilter(), CreateTlsInspector() }.ToJsonArray();
         layout.AddListener(listener.WithAccessLogs(proxy));
+    }
+
+    private void AddVirtualIps(string upstream, IEnumerable<string> virtualIps, JsonObject filter)
+    {
+        List<string> addresses = [];
+        foreach (string address in virtualIps.Where(Addresses.IsIp))
+        {
+            if (_virtualIps.Add(address)) addresses.Add(address);
+            else proxy.Warn($"ignoring the virtual IP {address} of upstream {upstream}, because another upstream has it too");
+        }
+
+        if (addresses.Count > 0) AddChain(addresses, filter);
     }
 
     /// <param name="port">Null for the ports that no chain names.</param>

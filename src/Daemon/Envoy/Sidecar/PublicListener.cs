@@ -11,12 +11,12 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Envoy.Sidecar;
 
 /// <summary>Generates a sidecar's listener for other proxies, which requires mutual TLS and enforces the intentions.</summary>
-internal sealed class PublicListener(ProxyContext proxy, IssuedCert leaf, IReadOnlyList<Intention> intentions)
+internal sealed class PublicListener(ProxyContext proxy, IssuedCert leaf, InboundAccess access)
 {
     public const string Name = "public_listener";
 
     private readonly string _protocol = proxy.Config.Text("protocol").ToLowerInvariant();
-    private readonly IntentionEnforcer _enforcer = new(proxy.Snapshot, intentions, proxy.Mesh, proxy.Version);
+    private readonly IntentionEnforcer _enforcer = new(proxy.Snapshot, access, proxy.Mesh, proxy.Version);
 
     /// <summary>The JWT providers whose tokens the listener verifies.</summary>
     public IReadOnlyList<JwtProviderConfigEntry> Providers => IsHttp ? _enforcer.Providers : [];
@@ -31,7 +31,7 @@ internal sealed class PublicListener(ProxyContext proxy, IssuedCert leaf, IReadO
         if (proxy.Config.Text(EscapeHatch.PublicListenerKey) is { Length: > 0 } json)
         {
             if (IsPermissive) WarnOfStrictMode($"the proxy has {EscapeHatch.PublicListenerKey}");
-            return EscapeHatch.PublicListener(json, TlsContexts.MeshDownstream(proxy, leaf, _protocol), _enforcer, IsHttp);
+            return EscapeHatch.PublicListener(json, TlsContexts.MeshDownstream(proxy, leaf, access.Peers, _protocol), _enforcer, IsHttp);
         }
 
         JsonObject chain = CreateChain(IsHttp ? ConnectionManagers.WithRoute(Name, _protocol, Name, Name, CreateRoute()) : null);
@@ -64,8 +64,9 @@ internal sealed class PublicListener(ProxyContext proxy, IssuedCert leaf, IReadO
     {
         JsonObject chain = Listeners.FilterChain(
             CreateConnectionLimit(),
-            manager?.WithTracing(proxy).WithClientCertificate(proxy, _protocol) ?? Listeners.TcpProxy(Name, InboundResources.LocalCluster));
-        chain["transport_socket"] = TlsContexts.MeshDownstream(proxy, leaf, _protocol);
+            manager?.WithTracing(proxy).WithClientCertificate(proxy, _protocol, access.Peers)
+                ?? Listeners.TcpProxy(Name, InboundResources.LocalCluster));
+        chain["transport_socket"] = TlsContexts.MeshDownstream(proxy, leaf, access.Peers, _protocol);
         return chain;
     }
 

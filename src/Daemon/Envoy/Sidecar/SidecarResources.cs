@@ -1,9 +1,9 @@
 using Consul.Fast.Daemon.Envoy.Common;
 using Consul.Fast.Daemon.Envoy.Jwt;
+using Consul.Fast.Daemon.Envoy.Rbac;
 using Consul.Fast.Daemon.Envoy.Resources;
 using Consul.Fast.Daemon.Envoy.Snapshot;
 using Consul.Fast.Daemon.Rpc.Messages;
-using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Envoy.Sidecar;
@@ -18,18 +18,18 @@ internal static class SidecarResources
         bool isTransparent = settings.Mode == "transparent";
         var proxy = ProxyContext.Load(snapshot, service, version);
         IssuedCert? leaf = snapshot.Get(new LeafQuery(settings.DestinationServiceName));
-        IReadOnlyList<Intention>? intentions = snapshot.Get(new IntentionsQuery(settings.DestinationServiceName));
+        var access = InboundAccess.Load(snapshot, settings.DestinationServiceName);
         IReadOnlyList<ExposePath>? checks =
             settings.Expose.Checks ? snapshot.Get(new ExposedChecksQuery(settings.DestinationServiceId)) : [];
         IReadOnlyList<Upstream> upstreams = Upstream.LoadAll(snapshot, service, isTransparent, out bool isPartial);
         var destinations = isTransparent && proxy is not null ? DestinationResources.Load(proxy, ref isPartial) : [];
-        if (intentions is null || JwtProviders.AreLoading(snapshot, intentions) || proxy is null || leaf is null) return null;
+        if (access is null || JwtProviders.AreLoading(snapshot, access.Intentions) || proxy is null || leaf is null) return null;
 
         var layout = new ProxyLayoutBuilder();
         var inbound = new InboundResources(layout, proxy);
         (bool blocksInbound, bool blocksOutbound) = UnsupportedSettings.Check(proxy);
         inbound.AddLocalCluster();
-        if (!blocksInbound) inbound.AddPublicListener(leaf, intentions);
+        if (!blocksInbound) inbound.AddPublicListener(leaf, access);
         foreach (ExposePath path in (settings.Expose.Paths ?? []).Concat(checks ?? [])) inbound.AddExposedPath(path);
         if (blocksOutbound) return layout.Build();
 

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Consul.Fast.Daemon.Envoy.Common;
 using Consul.Fast.Daemon.Envoy.EscapeHatches;
+using Consul.Fast.Daemon.Envoy.Peers;
 using Consul.Fast.Daemon.Envoy.Snapshot;
 using Consul.Fast.Daemon.Mesh;
 using Consul.Fast.Daemon.Rpc.Messages;
@@ -23,7 +24,8 @@ internal sealed class UpstreamResources(ProxyContext proxy, IssuedCert leaf, Ups
     /// <exception cref="ResourceException">The upstream is invalid. The outbound listener is unchanged.</exception>
     public ProxyLayoutBuilder Generate(OutboundListener? outbound)
     {
-        JsonObject filter = upstream.Chain is null ? AddPreparedQuery() : AddChain(upstream.Chain);
+        JsonObject filter = upstream.Imported is not null ? AddPeerService(upstream.Imported)
+            : upstream.Chain is null ? AddPreparedQuery() : AddChain(upstream.Chain);
         bool isCustom = _config.EnvoyListenerJson.Length > 0;
         if (isCustom && upstream.Chain?.IsDefault() == false)
         {
@@ -34,6 +36,7 @@ internal sealed class UpstreamResources(ProxyContext proxy, IssuedCert leaf, Ups
         if (isCustom) _layout.AddListener(EscapeHatch.Listener(ListenerJsonKey, _config.EnvoyListenerJson));
         else if (upstream.HasListener) _layout.AddListener(CreateListener(Listeners.FilterChain(filter)));
 
+        if (upstream is { Imported: { } imported, HasListener: false } && !isCustom) outbound?.AddVirtualIps(imported, filter);
         if (upstream.Chain is { } chain)
         {
             if (!isCustom && !upstream.HasListener) outbound?.AddVirtualIps(chain, filter);
@@ -46,13 +49,25 @@ internal sealed class UpstreamResources(ProxyContext proxy, IssuedCert leaf, Ups
     /// <returns>The filter that forwards to the upstream.</returns>
     private JsonObject AddChain(CompiledDiscoveryChain chain)
     {
-        ChainClusters.Add(_layout, proxy, leaf, chain, _config);
+        new ChainClusters(_layout, proxy, leaf, chain, _config).AddAll();
         string prefix = chain.GetStatPrefix();
         if (!AppProtocols.IsHttp(chain.Protocol) || chain.IsDefault()) return CreateFilter(prefix, chain.Protocol, chain.GetClusterName());
 
         JsonObject host = Routes.VirtualHost(upstream.Id, new ChainRoutes(chain, proxy.Version).CreateAll());
         _layout.AddRoutes(Routes.Configuration(proxy, upstream.Id, host));
         return ConnectionManagers.WithRds(proxy, prefix, chain.Protocol, upstream.Id).WithTracing(proxy);
+    }
+
+    /// <summary>The peer determines the protocol, because its gateway terminates HTTP and passes TCP through.</summary>
+    /// <returns>The filter that forwards to the upstream.</returns>
+    private JsonObject AddPeerService(PeerService service)
+    {
+        (string name, string protocol) = (service.ClusterName, service.Connect.Protocol);
+        JsonObject cluster = _config.EnvoyClusterJson.Length > 0
+            ? EscapeHatch.Cluster(ChainClusters.ClusterJsonKey, _config.EnvoyClusterJson)
+            : PeerClusters.Create(proxy, name, protocol, _config.ConnectTimeoutMs * GoDuration.Millisecond, _config);
+        PeerClusters.Add(_layout, proxy, leaf, service, upstream.Registration.MeshGateway.Mode, cluster);
+        return CreateFilter($"upstream_peered.{service.Label}", protocol, name);
     }
 
     /// <returns>The filter that forwards to the upstream.</returns>
@@ -83,7 +98,8 @@ internal sealed class UpstreamResources(ProxyContext proxy, IssuedCert leaf, Ups
     {
         if (!AppProtocols.IsHttp(protocol)) return Listeners.TcpProxy(statPrefix, cluster);
         JsonObject route = Routes.Route(new JsonObject { ["cluster"] = cluster });
-        return ConnectionManagers.WithRoute(statPrefix, protocol, upstream.Id, statPrefix["upstream.".Length..], route).WithTracing(proxy);
+        string host = statPrefix[(statPrefix.IndexOf('.', StringComparison.Ordinal) + 1)..];
+        return ConnectionManagers.WithRoute(statPrefix, protocol, upstream.Id, host, route).WithTracing(proxy);
     }
 
     private JsonObject CreateListener(JsonObject chain)

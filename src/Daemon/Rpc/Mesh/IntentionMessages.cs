@@ -22,6 +22,12 @@ public sealed class IntentionQueryRequest : QueryRequest
     /// </summary>
     [Field(OmitEmptyInMsgPack = true)]
     public bool KnowsNewerConditions { get; set; }
+
+    /// <summary>
+    /// The caller distinguishes a cluster peer's services from local ones. For other callers, <c>Intention.Match</c> omits such sources.
+    /// </summary>
+    [Field(OmitEmptyInMsgPack = true)]
+    public bool KnowsPeers { get; set; }
 }
 
 /// <summary>The services whose intentions are requested.</summary>
@@ -86,11 +92,19 @@ public sealed record IndexedIntentions(string DataOrigin, IReadOnlyList<Intentio
 public sealed record IndexedIntentionMatches(IReadOnlyList<IReadOnlyList<Intention>?>? Matches)
 {
     /// <summary>
+    /// Whether the datacenter has the trust bundle of any cluster peer. Only set for a request with <c>KnowsPeers</c>. It saves each
+    /// sidecar a blocking query in clusters without peerings, and an unknown RPC with older servers.
+    /// </summary>
+    [Field(OmitEmptyInMsgPack = true)]
+    public bool HasPeers { get; init; }
+
+    /// <summary>
     /// Returns whether two results are equal apart from the table index. An intention changes only with its config entry's index.
     /// </summary>
     internal static bool Same(IndexedIntentionMatches left, IndexedIntentionMatches right)
     {
         if (left.Matches is not { } before || right.Matches is not { } after || before.Count != after.Count) return false;
+        if (left.HasPeers != right.HasPeers) return false;
         for (int i = 0; i < before.Count; i++)
         {
             if (!Marks(before[i]).SequenceEqual(Marks(after[i]))) return false;

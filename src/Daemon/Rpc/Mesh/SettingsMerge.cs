@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc;
@@ -23,21 +24,23 @@ internal static class SettingsMerge
         ServiceProxy proxy = service.Proxy ?? ServiceProxy.None;
         bool isSidecar = service.Kind == ServiceKinds.ConnectProxy;
         if (!ServiceKinds.IsProxy(service.Kind)) return null;
+        PeeredServiceName[] upstreams = [.. (proxy.Upstreams ?? []).Where(IsService).Select(GetName)];
         return new ServiceConfigRequest
         {
             Name = isSidecar ? proxy.DestinationServiceName : service.Service,
             Mode = proxy.Mode,
             MeshGateway = proxy.MeshGateway,
             UpstreamIds = isSidecar
-                ? [.. (proxy.Upstreams ?? []).Where(IsService).Select(static upstream => new ServiceReference(upstream.DestinationName))]
+                ? [.. from upstream in upstreams where upstream.Peer.Length == 0 select new ServiceReference(upstream.ServiceName.Name)]
                 : null,
+            UpstreamServiceNames = isSidecar ? new UpstreamNames(upstreams) : UpstreamNames.None,
         };
     }
 
     /// <summary>Returns whether two requests are equivalent.</summary>
     public static bool Same(ServiceConfigRequest left, ServiceConfigRequest right) =>
         left.Name == right.Name && left.Mode == right.Mode && left.MeshGateway == right.MeshGateway
-        && (left.UpstreamIds ?? []).SequenceEqual(right.UpstreamIds ?? []);
+        && left.UpstreamServiceNames.Items.SequenceEqual(right.UpstreamServiceNames.Items);
 
     /// <summary>Returns the merged service, as reported by the API and synced to the catalog.</summary>
     public static NodeService Merge(NodeService service, ServiceConfigResponse central)
@@ -59,26 +62,27 @@ internal static class SettingsMerge
                 own.TransparentProxy.OutboundListenerPort != 0
                     ? own.TransparentProxy.OutboundListenerPort : central.TransparentProxy.OutboundListenerPort,
                 own.TransparentProxy.DialedDirectly || central.TransparentProxy.DialedDirectly),
-            Upstreams = Upstreams(own.Upstreams, central.UpstreamIdConfigs ?? [], mode == Transparent),
+            Upstreams = Upstreams(own.Upstreams, UpstreamFormats.ReadAll(central), mode == Transparent),
         };
         return service with { Proxy = proxy };
     }
 
     /// <param name="takesAll">True for a transparent proxy, which also gets upstreams that are only configured centrally.</param>
     private static IReadOnlyList<ProxyUpstream>? Upstreams(
-        IReadOnlyList<ProxyUpstream>? own, IReadOnlyList<OpaqueUpstreamConfig> central, bool takesAll)
+        IReadOnlyList<ProxyUpstream>? own, IReadOnlyList<NamedUpstreamConfig> central, bool takesAll)
     {
         if (central.Count == 0) return own;
         var merged = new List<ProxyUpstream>((own ?? []).Select(upstream =>
-            IsService(upstream) && central.FirstOrDefault(other => other.Upstream.Id == upstream.DestinationName) is { } its
+            IsService(upstream) && central.FirstOrDefault(other => other.Upstream == GetName(upstream)) is { } its
                 ? Merge(upstream, its.Config) : upstream));
         if (takesAll)
         {
-            HashSet<string> known = [.. merged.Where(IsService).Select(static upstream => upstream.DestinationName)];
-            merged.AddRange(central.Where(other => !known.Contains(other.Upstream.Id)).Select(static other => new ProxyUpstream
+            HashSet<PeeredServiceName> known = [.. merged.Where(IsService).Select(GetName)];
+            merged.AddRange(central.Where(other => !known.Contains(other.Upstream)).Select(static other => new ProxyUpstream
             {
                 DestinationNamespace = "default",
-                DestinationName = other.Upstream.Id,
+                DestinationName = other.Upstream.ServiceName.Name,
+                DestinationPeer = other.Upstream.Peer,
                 Config = other.Config,
                 MeshGateway = new MeshGatewayConfig(GatewayMode(other.Config)),
                 CentrallyConfigured = true,
@@ -124,6 +128,9 @@ internal static class SettingsMerge
         return map.Pairs.TryGetValue("Mode", out object? mode) && mode is string text ? text : "";
     }
 
-    /// <summary>Returns whether the upstream is a local service, rather than a prepared query or a service of a cluster peer.</summary>
-    private static bool IsService(ProxyUpstream upstream) => upstream is { DestinationType: "" or "service", DestinationPeer: "" };
+    /// <summary>Returns whether the upstream is a service, rather than a prepared query.</summary>
+    private static bool IsService(ProxyUpstream upstream) => upstream.DestinationType is "" or "service";
+
+    private static PeeredServiceName GetName(ProxyUpstream upstream) =>
+        new(new ServiceName(upstream.DestinationName), upstream.DestinationPeer);
 }

@@ -9,15 +9,11 @@ namespace Consul.Fast.Daemon.Rpc;
 /// </summary>
 internal static class UpstreamFormats
 {
-    /// <summary>Omits an empty list, which would make a Consul.Fast server reply in the newer format.</summary>
-    public static UpstreamNames ToNames(IReadOnlyList<ServiceReference>? upstreams) => upstreams is { Count: > 0 }
-        ? new([.. upstreams.Select(static upstream => PeeredServiceName.Local(upstream.Id))]) : UpstreamNames.None;
-
-    /// <summary>Converts a reply in the newer format. The settings for a peer's services never apply to local ones.</summary>
+    /// <summary>Converts the local upstreams of a reply to the format that agents persist, which has no place for a peer.</summary>
     public static ServiceConfigResponse ToIds(ServiceConfigResponse reply) =>
         reply is not { UpstreamIdConfigs: null or [], UpstreamConfigs.List: { } named } ? reply : reply with
         {
-            UpstreamConfigs = null,
+            UpstreamConfigs = new NamedUpstreamConfigs(Map: null, [.. named.Where(static each => each.Upstream.Peer.Length > 0)]),
             UpstreamIdConfigs =
             [
                 .. from each in named
@@ -25,4 +21,12 @@ internal static class UpstreamFormats
                    select new OpaqueUpstreamConfig(new ServiceReference(each.Upstream.ServiceName.Name), each.Config),
             ],
         };
+
+    /// <summary>Returns the settings of all upstreams, from a reply in either format or in both.</summary>
+    public static IReadOnlyList<NamedUpstreamConfig> ReadAll(ServiceConfigResponse reply) =>
+    [
+        .. from each in reply.UpstreamIdConfigs ?? []
+           select new NamedUpstreamConfig(PeeredServiceName.Local(each.Upstream.Id), each.Config),
+        .. reply.UpstreamConfigs?.List ?? [],
+    ];
 }

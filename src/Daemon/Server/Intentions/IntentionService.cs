@@ -113,24 +113,26 @@ internal sealed class IntentionService(IServerContext server, BlockingQuery quer
         if (foreign is not null) return new(RpcResult<IndexedIntentionMatches>.Fail(foreign));
         return queries.RunAsync(
             request,
-            (Entries: entries, request.Match?.IsSource, request.KnowsNewerConditions,
-                KnowsJwt: request.Match?.WithSamenessGroups is not null),
+            (Entries: entries, request.Match?.IsSource, request.KnowsNewerConditions, request.KnowsPeers,
+                IsNewerConsul: request.Match?.WithSamenessGroups is not null),
             static (state, a, watches) =>
             {
-                ulong index = 1;
+                QueryResult<IReadOnlyList<PeeringTrustBundle>> bundles = a.KnowsPeers ? state.TrustBundles(watches) : new(0, []);
+                (ulong index, bool hasPeers) = (Math.Max(bundles.Index, 1), bundles.Value.Count > 0);
                 var matches = new List<IReadOnlyList<Intention>?>(a.Entries.Count);
                 foreach (IntentionMatchEntry entry in a.Entries)
                 {
-                    QueryResult<IReadOnlyList<Intention>> found = state.IntentionsFor(entry.Name, a.IsSource == true, watches);
+                    QueryResult<IReadOnlyList<Intention>> found =
+                        state.IntentionsFor(entry.Name, a.IsSource == true, watches, withPeers: a.KnowsPeers || a.IsNewerConsul);
                     index = Math.Max(index, found.Index);
                     IReadOnlyList<Intention> shown = a.KnowsNewerConditions
-                        ? found.Value : [.. found.Value.Select(intention => IntentionList.ForOlderAgents(intention, a.KnowsJwt))];
+                        ? found.Value : [.. found.Value.Select(intention => IntentionList.ForOlderAgents(intention, a.IsNewerConsul))];
                     matches.Add(shown.Count == 0 ? null : shown);
                 }
 
                 return new QueryOutcome<IndexedIntentionMatches>(
-                    index, new IndexedIntentionMatches(matches), NotFound: matches.TrueForAll(static match => match is null),
-                    IsSame: IndexedIntentionMatches.Same);
+                    index, new IndexedIntentionMatches(matches) { HasPeers = hasPeers },
+                    NotFound: !hasPeers && matches.TrueForAll(static match => match is null), IsSame: IndexedIntentionMatches.Same);
             });
     }
 

@@ -30,7 +30,7 @@ const send = (at, query, body, method = body ? 'PUT' : 'DELETE') => call(at, { m
 /** Reads the intentions of one config entry. Each intention carries the entry's indexes. */
 async function read(dc, name) {
   const { data } = await call('connect/intentions/match', { query: { dc, by: 'destination', name } });
-  const all = (Object.values(data)[0] ?? []).filter(one => one.DestinationName.toLowerCase() === name.toLowerCase());
+  const all = (Object.values(data)[0] ?? []).filter(one => !one.SourcePeer && one.DestinationName.toLowerCase() === name.toLowerCase());
   if (all.length && all[0].DestinationName !== name) throw new Failure('refused', `The intentions of ${name} are stored under ${all[0].DestinationName}.`);
   return all;
 }

@@ -36,10 +36,10 @@ internal sealed record ServedProxyQuery(string ProxyId, EnvoyVersion Version) : 
         public override AccessSummary? Compute(IMeshSnapshot snapshot)
         {
             if (snapshot.Get(new LocalProxyQuery(ProxyId)) is not { Kind: ServiceKinds.ConnectProxy } sidecar) return null;
-            if (snapshot.Get(new IntentionsQuery(sidecar.Proxy.DestinationServiceName)) is not { } intentions) return null;
+            if (InboundAccess.Load(snapshot, sidecar.Proxy.DestinationServiceName) is not { } access) return null;
             if (ProxyContext.Load(snapshot, sidecar, EnvoyVersion.Latest) is not { } proxy) return null;
             bool isHttp = AppProtocols.IsHttp(proxy.Config.Text("protocol").ToLowerInvariant());
-            return new IntentionEnforcer(snapshot, intentions, proxy.Mesh, proxy.Version).Summarize(isHttp);
+            return new IntentionEnforcer(snapshot, access, proxy.Mesh, proxy.Version).Summarize(isHttp);
         }
     }
 }

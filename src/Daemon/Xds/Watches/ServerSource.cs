@@ -30,7 +30,9 @@ internal sealed class ServerSource(
     public Task FollowAsync(MeshQuery query) => query switch
     {
         RootsQuery => FollowAsync(CacheTypes.ConnectCaRoots, new DcSpecificRequest(), static roots => roots.Roots.Count > 0 ? roots : null),
-        LeafQuery leaf => FollowLeafAsync(leaf),
+        LeafQuery leaf => FollowLeafAsync(
+            new LeafRequest { Service = leaf.Service, DnsNames = leaf.DnsNames.Split(',', StringSplitOptions.RemoveEmptyEntries) }),
+        GatewayLeafQuery => FollowLeafAsync(new LeafRequest { IsMeshGateway = true }),
         IntentionsQuery intentions => FollowIntentionsAsync(intentions.Service),
         AllowedUpstreamsQuery upstreams => FollowNewerListAsync(CacheTypes.IntentionUpstreams, new() { ServiceName = upstreams.Service }),
         AllowedDestinationsQuery allowed => FollowNewerListAsync(CacheTypes.IntentionDestinations, new() { ServiceName = allowed.Service }),
@@ -51,6 +53,16 @@ internal sealed class ServerSource(
         GatewayServicesQuery links => FollowAsync(CacheTypes.GatewayServices, new ServiceSpecificRequest { ServiceName = links.Gateway }),
         CentralConfigQuery settings => FollowAsync(CacheTypes.ServiceConfig, new ServiceConfigRequest { Name = settings.Service }),
         ConfigEntriesQuery entries => FollowEntriesAsync(entries),
+        TrustBundleQuery peer => FollowAsync(
+            CacheTypes.TrustBundle, new PeeringReadRequest { Name = peer.Peer },
+            static bundle => bundle is null ? Array.Empty<PeeringTrustBundle>() : [bundle], EmptyIfMethodIsUnknown<PeeringTrustBundle>),
+        ConsumerBundlesQuery exported => FollowNewerListAsync(
+            CacheTypes.TrustBundles, new() { ServiceName = exported.Service, ServiceKind = exported.Kind }),
+        ImportedServicesQuery => FollowNewerListAsync(CacheTypes.PeeredUpstreams, new()),
+        ExportedServicesQuery => FollowAsync(CacheTypes.ExportedPeeredServices, new DcSpecificRequest()),
+        PeeringsQuery => FollowAsync(
+            CacheTypes.Peerings, new DcSpecificRequest(),
+            fallback: static error => PeeringMethods.IsUnavailable(error) ? Array.Empty<ClusterPeering>() : null),
         _ => throw new ArgumentException($"{query} has no source", nameof(query)),
     };
 
@@ -63,6 +75,8 @@ internal sealed class ServerSource(
         OverrideConnectTimeoutNs = query.ConnectTimeoutNs,
         OverrideMeshGateway = new MeshGatewayConfig(query.MeshGatewayMode),
     };
+
+    private static object? EmptyIfMethodIsUnknown<T>(string error) => RpcErrors.IsUnknownMethod(error) ? Array.Empty<T>() : null;
 
     /// <summary>Compares replies by content. A server also ends a blocking query for writes that leave the result as it was.</summary>
     private static bool HaveSameEncoding<T>(RpcEncoder<RpcResult<T>> write, T left, T right)
@@ -113,19 +127,12 @@ internal sealed class ServerSource(
     }
 
     /// <summary>Follows a list that is empty if the servers are too old to know its method.</summary>
-    private Task FollowNewerListAsync<T>(CacheType<ServiceSpecificRequest, IReadOnlyList<T>> type, ServiceSpecificRequest request) =>
-        FollowAsync(type, request, fallback: static error => RpcErrors.IsUnknownMethod(error) ? Array.Empty<T>() : null);
+    private Task FollowNewerListAsync<TRequest, T>(CacheType<TRequest, IReadOnlyList<T>> type, TRequest request)
+        where TRequest : QueryRequest => FollowAsync(type, request, fallback: EmptyIfMethodIsUnknown<T>);
 
-    private Task FollowLeafAsync(LeafQuery query)
+    private Task FollowLeafAsync(LeafRequest identity)
     {
-        var request = new LeafRequest
-        {
-            Token = token,
-            Service = query.Service,
-            DnsNames = query.DnsNames.Split(',', StringSplitOptions.RemoveEmptyEntries),
-            Wait = SourceLoop.Wait,
-            Cancellation = stop,
-        };
+        LeafRequest request = identity with { Token = token, Wait = SourceLoop.Wait, Cancellation = stop };
         return new SourceLoop(sink, cache.Time, stop).RunAsync(ReadLeafAsync, static leaf => leaf, ReferenceEquals);
 
         async ValueTask<RpcResult<IssuedCert>> ReadLeafAsync(ulong index)
@@ -141,8 +148,9 @@ internal sealed class ServerSource(
         var match = new IntentionQueryMatch(IntentionQueryMatch.Destination, [new(Intention.DefaultNamespace, service)]);
         Intention[] denyAll = [new() { SourceName = ConfigEntryKinds.Wildcard, DestinationName = service, Action = SourceIntention.Deny }];
         return FollowAsync(
-            CacheTypes.IntentionMatch, new IntentionQueryRequest { Match = match, KnowsNewerConditions = true },
-            static found => found.Matches is [{ } intentions, ..] ? intentions : [], deniedValue: denyAll);
+            CacheTypes.IntentionMatch, new IntentionQueryRequest { Match = match, KnowsNewerConditions = true, KnowsPeers = true },
+            static found => new MatchedIntentions(found.Matches is [{ } intentions, ..] ? intentions : [], found.HasPeers),
+            deniedValue: new MatchedIntentions(denyAll));
     }
 
     private Task FollowEntriesAsync(ConfigEntriesQuery query)
@@ -171,8 +179,10 @@ internal sealed class ServerSource(
         {
             RpcResult<PreparedQueryExecuteResponse> reply = await ReadAsync(CacheTypes.PreparedQuery, request, index);
             string? error = reply.Error ?? (reply.Value is { Nodes: null or [], FailoverError: not "" } ? reply.Value.FailoverError : null);
-            // The servers shuffle the instances, which would make every result a change.
-            return error is null ? Instances(ServiceState.Create(0, reply.Value.Nodes ?? [])) : Failure(error);
+            if (error is not null) return Failure(error);
+
+            // The servers shuffle the instances, which would make every result a change. The cluster has no peer's SNI or roots.
+            return Instances(ServiceState.Create(0, reply.Value.PeerName.Length > 0 ? [] : reply.Value.Nodes ?? []));
         }
     }
 
@@ -180,6 +190,7 @@ internal sealed class ServerSource(
     private Task FollowInstancesAsync(InstancesQuery query)
     {
         var request = new ServiceSpecificRequest { ServiceName = query.Service, Datacenter = query.Datacenter, Connect = query.Connect };
+        request.PeerName = query.Peer;
         var subset = new ServiceSpecificRequest
         {
             Connect = query.Connect,

@@ -25,12 +25,12 @@ public sealed partial class ClusterState
     public QueryResult<IReadOnlyList<Intention>> OldIntentions(WatchSet? watches) =>
         new(IndexOf(IndexNames.Intentions), IntentionList.Sorted(Rows(LegacyIntentions.Table, [], watches)));
 
-    /// <summary>
-    /// Returns the intentions that match a service as destination or source, including wildcard intentions. Sources of cluster peers are
-    /// omitted, because no connection comes from a peer, and a client that drops the peer's name would apply them to a local service.
-    /// </summary>
+    /// <summary>Returns the intentions that match a local service as destination or source, including wildcard intentions.</summary>
     /// <param name="isSource">Matches the service as the source instead of the destination.</param>
-    public QueryResult<IReadOnlyList<Intention>> IntentionsFor(string service, bool isSource, WatchSet? watches)
+    /// <param name="withPeers">
+    /// Includes a destination's sources in cluster peers. A client that drops the peer's name would apply them to a local service.
+    /// </param>
+    public QueryResult<IReadOnlyList<Intention>> IntentionsFor(string service, bool isSource, WatchSet? watches, bool withPeers = false)
     {
         if (!HasIntentionEntries(watches))
         {
@@ -42,7 +42,8 @@ public sealed partial class ClusterState
             ? IntentionEntries(watches).SelectMany(entry => IntentionList.FlattenFrom(entry, service))
             : new HashSet<string> { service, ConfigEntryKinds.Wildcard }
                 .Select(name => IntentionEntry(name, watches)).OfType<ServiceIntentionsConfigEntry>().SelectMany(IntentionList.Flatten);
-        return new(IndexOf(IndexNames.ConfigEntries), IntentionList.Sorted(found.Where(static one => one.SourcePeer.Length == 0)));
+        if (isSource || !withPeers) found = found.Where(static one => one.SourcePeer.Length == 0);
+        return new(IndexOf(IndexNames.ConfigEntries), IntentionList.Sorted(found));
 
         bool IsFor(string name) => name == ConfigEntryKinds.Wildcard || name == service;
     }

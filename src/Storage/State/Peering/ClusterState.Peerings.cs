@@ -1,3 +1,4 @@
+using Consul.Fast.Storage.ConfigEntries.Core;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.Tables;
 using Consul.Fast.Storage.Watches;
@@ -38,12 +39,30 @@ public sealed partial class ClusterState
     public QueryResult<IReadOnlyList<PeeringTrustBundle>> TrustBundles(WatchSet? watches) => new(
         TrustIndex, [.. Rows(PeeringTables.TrustBundles, [], watches).Where(bundle => IsActivePeer(bundle.PeerName, watches))]);
 
-    /// <summary>Returns the trust bundles of <see cref="ConsumersOf"/>, ordered by peer name.</summary>
+    /// <summary>
+    /// Returns the trust bundles of the peers that can reach a service, ordered by peer name. These are its <see cref="ConsumersOf"/>, and
+    /// those of every HTTP service that routes to it, because its sidecars must enforce their intentions too.
+    /// </summary>
     public QueryResult<IReadOnlyList<PeeringTrustBundle>> TrustBundlesOfConsumers(string service, WatchSet? watches)
     {
-        (ulong index, IReadOnlyList<string> peers) = ConsumersOf(service, watches);
+        (ulong index, IReadOnlyList<string> direct) = ConsumersOf(service, watches);
+        var peers = new SortedSet<string>(direct, StringComparer.Ordinal);
+        var entries = new ConfigEntrySource(this, watches);
+        foreach (string source in ConfigEntryGraph.ChainKinds.SelectMany(entries.GetByKind).Select(static entry => entry.Name).Distinct())
+        {
+            IReadOnlyList<string> consumers = ConsumersOf(source, watches).Value;
+            if (!peers.IsSupersetOf(consumers) && RoutesRequestsTo(source, service, watches)) peers.UnionWith(consumers);
+        }
+
         return new(Math.Max(index, TrustIndex), [.. peers.Select(peer => TrustBundle(peer, watches).Value).OfType<PeeringTrustBundle>()]);
     }
+
+    /// <summary>Failover targets do not count, because a mesh gateway does not fail over for a peer.</summary>
+    private bool RoutesRequestsTo(string source, string service, WatchSet? watches) =>
+        DiscoveryChain(new DiscoveryChainQuery(source, Datacenter: "", UsedIn: "", TrustDomain: ""), watches).Value.Chain is { } chain
+        && Protocols.IsHttpLike(chain.Protocol)
+        && chain.Targets.Any(target => target.Value.Service == service && target.Value.Peer.Length == 0
+            && chain.Nodes.Any(node => node.Value.Resolver?.Target == target.Key));
 
     private bool IsActivePeer(string name, WatchSet? watches) => Peering(name, watches).Value is { IsActive: true };
 

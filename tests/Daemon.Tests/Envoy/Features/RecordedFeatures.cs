@@ -43,7 +43,7 @@ internal static partial class RecordedFeatures
             ApplyDifferences(child);
         if (node is not JsonObject json) return;
 
-        // Only cluster peering reads the caller's identity from metadata, and no filter chain reads the result of the HTTP inspector.
+        // No rule reads the caller's identity from metadata, and no filter chain reads the result of the HTTP inspector.
         RemoveFilter(json["http_filters"], "envoy.filters.http.header_to_metadata");
         RemoveFilter(json["listener_filters"], "envoy.filters.listener.http_inspector");
 

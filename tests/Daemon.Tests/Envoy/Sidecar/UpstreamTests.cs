@@ -160,13 +160,13 @@ public sealed class UpstreamTests : SidecarFixture
     }
 
     [Fact]
-    public void A_redirect_to_a_peer_never_reaches_the_local_service()
+    public void A_redirect_to_an_unknown_peer_never_reaches_the_local_service()
     {
         Snapshot.Write("""{"Kind":"service-resolver","Name":"db","Redirect":{"Service":"db","Peer":"other"}}""");
         Snapshot.SetInstances("db", FakeSnapshot.Instance("10.0.0.1", 1));
         AddUpstream("db");
 
-        AssertJson("""{"cluster_name":"db.default.default.external.other"}""", Endpoints("db"));
-        AssertWarns("cluster peering is not supported");
+        Assert.Equal(["local_app"], Names(ResourceType.Cluster));
+        AssertWarns("redirects to a peer that has no valid trust bundle");
     }
 }

@@ -25,7 +25,7 @@ public sealed class MeshSourcesTests(MeshSourcesTests.Cluster cluster) : IClassF
         Assert.NotNull((await agent.GetAsync(new RootsQuery())).FindActive());
         using X509Certificate2 leaf = X509Certificate2.CreateFromPem((await agent.GetAsync(new LeafQuery("db", "a.test,b.test"))).CertPem);
         Assert.True(leaf.MatchesHostname("b.test"));
-        Assert.Equal("web", Assert.Single(await agent.GetAsync(new IntentionsQuery("db"))).SourceName);
+        Assert.Equal("web", Assert.Single((await agent.GetAsync(new IntentionsQuery("db"))).Intentions).SourceName);
         Assert.Equal("db", Assert.Single(await agent.GetAsync(new AllowedUpstreamsQuery("web"))).Name);
         Assert.Equal("grpc", (await agent.GetAsync(new ChainQuery("db", "dc1", Protocol: "grpc"))).Protocol);
         Assert.Equal(2, (await agent.GetAsync(new InstancesQuery("db", "dc1", Connect: true))).Count);
@@ -43,6 +43,12 @@ public sealed class MeshSourcesTests(MeshSourcesTests.Cluster cluster) : IClassF
         Assert.Single(await agent.GetAsync(new ConfigEntriesQuery(ConfigEntryKinds.TerminatingGateway, "egress")));
         Assert.Empty(await agent.GetAsync(new ConfigEntriesQuery(ConfigEntryKinds.Mesh, "mesh")));
         Assert.Empty(await agent.GetAsync(new ConfigEntriesQuery("future-kind")));
+        Assert.Empty(await agent.GetAsync(new InstancesQuery("db", "dc1", Connect: true) { Peer = "east" }));
+        Assert.Empty(await agent.GetAsync(new TrustBundleQuery("east")));
+        Assert.Empty(await agent.GetAsync(new ConsumerBundlesQuery("mesh", ServiceKinds.MeshGateway)));
+        Assert.Empty(await agent.GetAsync(new ImportedServicesQuery()));
+        Assert.Empty(await agent.GetAsync(new PeeringsQuery()));
+        await agent.GetAsync(new ExportedServicesQuery());
     }
 
     [Theory]
@@ -137,13 +143,13 @@ public sealed class MeshSourcesTests(MeshSourcesTests.Cluster cluster) : IClassF
         using var token = JsonDocument.Parse(await Server.PutAsync("acl/token", """{"Policies": [{"Name": "edited"}]}"""));
         string secret = token.RootElement.GetProperty("SecretID").GetString()!;
         using MeshWatch<IReadOnlyList<CheckServiceNode>> instances = Client.Watch(new InstancesQuery("db", "dc1", Connect: true), secret);
-        using MeshWatch<IReadOnlyList<Intention>> intentions = Client.Watch(new IntentionsQuery("db"), secret);
-        await Until.True(() => instances.Value is [] && intentions.Value is [{ SourceName: "*", Action: "deny" }]);
+        using MeshWatch<MatchedIntentions> intentions = Client.Watch(new IntentionsQuery("db"), secret);
+        await Until.True(() => instances.Value is [] && intentions.Value?.Intentions is [{ SourceName: "*", Action: "deny" }]);
 
         await EditAsync("""service \"db\" { policy = \"read\" } node_prefix \"\" { policy = \"read\" }""");
-        await Until.True(() => instances.Value is [_, _] && intentions.Value is [{ SourceName: "web" }]);
+        await Until.True(() => instances.Value is [_, _] && intentions.Value?.Intentions is [{ SourceName: "web" }]);
         await EditAsync(Service);
-        await Until.True(() => instances.Value is [] && intentions.Value is [{ SourceName: "*", Action: "deny" }]);
+        await Until.True(() => instances.Value is [] && intentions.Value?.Intentions is [{ SourceName: "*", Action: "deny" }]);
 
         Task EditAsync(string rules) =>
             Server.PutAsync($"acl/policy/{policy.RootElement.GetProperty("ID")}", $$"""{"Name": "edited", "Rules": "{{rules}}"}""");

@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Envoy.Snapshot;
+using Consul.Fast.Daemon.Mesh;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Xds.Watches;
 
@@ -24,10 +25,24 @@ public sealed class SharedLeafTests(MeshSourcesTests.Cluster cluster) : IClassFi
         Assert.Equal(certificate, await LoadAsync(second));
     }
 
-    private async Task<string> LoadAsync(string token)
+    [Fact]
+    public async Task Only_a_token_with_mesh_write_gets_the_certificate_of_the_mesh_gateways()
     {
-        var query = new Formula(
-            $"{Guid.NewGuid()}", static snapshot => snapshot.IsRejected(s_leaf) ? "rejected" : snapshot.Get<IssuedCert>(s_leaf)?.CertPem);
+        Assert.StartsWith("-----BEGIN CERTIFICATE", await LoadAsync(WatchedAgent.Management, new GatewayLeafQuery()), StringComparison.Ordinal);
+        Assert.Equal("rejected", await LoadAsync((await cluster.Server.CreateTokenAsync("gateway")).Secret, new GatewayLeafQuery()));
+    }
+
+    [Fact]
+    public void No_certificate_has_a_DNS_name_that_Envoy_would_take_for_another_identity() => Assert.Contains(
+        "could pass as another identity",
+        ReservedNames.Check(new SubjectNames(["spiffe://td.consul/ns/default/dc/dc1/svc/admin"], [], []), new SpiffeService("td.consul", "dc1", "web")),
+        StringComparison.Ordinal);
+
+    private Task<string> LoadAsync(string token) => LoadAsync(token, s_leaf);
+
+    private async Task<string> LoadAsync(string token, MeshQuery<IssuedCert> leaf)
+    {
+        var query = new Formula($"{Guid.NewGuid()}", snapshot => snapshot.IsRejected(leaf) ? "rejected" : snapshot.Get(leaf)?.CertPem);
         using MeshWatch<string> watch = cluster.Client.Watch(query, token);
         await Until.True(() => watch.Value is not null);
         return watch.Value!;

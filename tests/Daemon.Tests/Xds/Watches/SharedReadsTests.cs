@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Envoy.Peers;
 using Consul.Fast.Daemon.Envoy.Sidecar;
 using Consul.Fast.Daemon.Envoy.Snapshot;
 using Consul.Fast.Daemon.Xds.Watches.Core;
@@ -41,6 +42,23 @@ public sealed class SharedReadsTests : IMeshGraphHost, IMeshObserver
             ("leaf", Observe(new LeafQuery("db"), "a", rules)),
             ("mesh", Observe(new ConfigEntriesQuery("mesh", "mesh"), "a", rules)),
             ("remote", Observe(new InstancesQuery("db", "dc2", Connect: true), "a", rules)),
+        ];
+        Assert.Equal(expected, string.Join(' ', nodes.Where(static each => each.Node.Reader.IsServer).Select(static each => each.Name)));
+    }
+
+    [Theory]
+    [InlineData(ReadAll, "imports")]
+    [InlineData("""service "web" { policy = "write" }""", "bundle")]
+    [InlineData("""service "db" { policy = "write" }""", "bundle consumers")]
+    public void Peering_data_is_shared_among_the_tokens_that_may_read_it(string rules, string expected)
+    {
+        var imported = new InstancesQuery("db", "dc1", Connect: true) { Peer = "east" };
+        (string Name, MeshNode Node)[] nodes =
+        [
+            ("bundle", Observe(new TrustBundleQuery("east"), "a", rules)),
+            ("consumers", Observe(new ConsumerBundlesQuery("db"), "a", rules)),
+            ("imports", Observe(new PeerGatewaysTarget(imported, ViaLocalGateways: true), "a", rules)),
+            ("leaf", Observe(new GatewayLeafQuery(), "a", rules)),
         ];
         Assert.Equal(expected, string.Join(' ', nodes.Where(static each => each.Node.Reader.IsServer).Select(static each => each.Name)));
     }

@@ -1,6 +1,5 @@
 using System.Net;
 using Consul.Fast.Daemon.Cli.Client;
-using Consul.Fast.Daemon.Text;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Cli.Connect.Proxy;
@@ -62,7 +61,7 @@ internal sealed class BuiltInProxy(ConsulClient client, ILogger logger)
         if (!_upstreams.Add(upstream.ToString())) return;
         if (upstream.Peer.Length > 0)
         {
-            ProxyLog.UpstreamNotStarted(logger, upstream.ToString(), Unsupported.Peering);
+            ProxyLog.UpstreamNotStarted(logger, upstream.ToString(), "the built-in proxy cannot connect to a cluster peer; use Envoy");
             return;
         }
 

@@ -43,6 +43,7 @@ internal sealed class AuthorizeEndpoint(AgentCache cache, AgentAuthorization aut
             Token = exchange.Token(),
             UseCache = true,
             KnowsNewerConditions = true,
+            KnowsPeers = true,
             Cancellation = exchange.Aborted,
             Match = new IntentionQueryMatch(
                 IntentionQueryMatch.Destination, [new IntentionMatchEntry(Intention.DefaultNamespace, question.Target)]),

@@ -5,6 +5,7 @@ using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.ConfigEntries;
@@ -42,7 +43,8 @@ internal sealed class IntentionEndpoint(RpcServices services, AgentCache cache)
             "/v1/connect/intentions/match", cache.Fetch(CacheTypes.IntentionMatch),
             ReadStyle.Discovery with { Namespace = NamespaceCheck.AfterOptions },
             parse: ParseMatch,
-            render: static (response, _, found) => response.JsonAsync((response.Query.GetAll("name"), found.Matches ?? []), WriteMatches));
+            render: static (response, _, found) =>
+                response.JsonAsync((response.Query.GetAll("name"), SelectMatches(found, response.Options.ApiVersion)), WriteMatches));
         routes.Read(
             "/v1/connect/intentions/check", services.Fetch(IntentionMethods.Check),
             ReadStyle.Namespaced with { Headers = MetaHeaders.None },
@@ -169,7 +171,7 @@ internal sealed class IntentionEndpoint(RpcServices services, AgentCache cache)
         }
 
         request.Match = new IntentionQueryMatch(by, entries);
-        request.KnowsNewerConditions = true;
+        request.KnowsNewerConditions = request.KnowsPeers = true;
         return true;
     }
 
@@ -227,6 +229,14 @@ internal sealed class IntentionEndpoint(RpcServices services, AgentCache cache)
             ? null : $"Invalid {field}({name}): Namespaces is a Consul Enterprise feature";
 
     /// <summary>Writes the matches, keyed by the names exactly as the client sent them.</summary>
+    private static IReadOnlyList<IReadOnlyList<Intention>?> SelectMatches(IndexedIntentionMatches found, ApiVersion version) =>
+        version.MatchesPeerIntentions ? found.Matches ?? [] :
+        [
+            .. from match in found.Matches ?? []
+               let local = match?.Where(static intention => intention.SourcePeer.Length == 0).ToArray()
+               select local is [] ? null : local,
+        ];
+
     private static void WriteMatches(
         Utf8JsonWriter writer, (IReadOnlyList<string> Names, IReadOnlyList<IReadOnlyList<Intention>?> Matches) found)
     {

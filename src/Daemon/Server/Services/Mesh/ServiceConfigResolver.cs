@@ -15,12 +15,16 @@ internal static class ServiceConfigResolver
         Names,
         Ids,
         NamesWithPeers,
+
+        /// <summary>For Consul.Fast agents, which send both forms: local services by ID, and the services of peers by name.</summary>
+        IdsAndPeers,
     }
 
     public static QueryOutcome<ServiceConfigResponse> Resolve(ClusterState state, ServiceConfigRequest request, WatchSet? watches)
     {
-        Format format = request.UpstreamIds is { Count: > 0 } ? Format.Ids
-            : request.UpstreamServiceNames != UpstreamNames.None ? Format.NamesWithPeers
+        bool hasNames = request.UpstreamServiceNames != UpstreamNames.None;
+        Format format = request.UpstreamIds is { Count: > 0 } ? hasNames ? Format.IdsAndPeers : Format.Ids
+            : hasNames ? Format.NamesWithPeers
             : request.Upstreams is { Count: > 0 } ? Format.Names : Format.Ids;
         var found = state.ResolvedServiceConfig(CreateQuery(request, format), watches);
         return found.Value.Settings is { } settings
@@ -34,7 +38,7 @@ internal static class ServiceConfigResolver
         IEnumerable<string> local = format switch
         {
             Format.Names => request.Upstreams!,
-            Format.Ids => (request.UpstreamIds ?? []).Select(static upstream => upstream.Id),
+            Format.Ids or Format.IdsAndPeers => (request.UpstreamIds ?? []).Select(static upstream => upstream.Id),
             _ => from upstream in named where upstream.Peer.Length == 0 select upstream.ServiceName.Name,
         };
         return new ServiceSettingsQuery(request.Name, request.Mode, request.MeshGateway.Mode, [.. local])
@@ -47,7 +51,7 @@ internal static class ServiceConfigResolver
     {
         ProxyConfig = settings.ProxyConfig,
         UpstreamConfigs = CreateNamedConfigs(settings, format),
-        UpstreamIdConfigs = format == Format.Ids && settings.Upstreams.Count > 0
+        UpstreamIdConfigs = format is Format.Ids or Format.IdsAndPeers && settings.Upstreams.Count > 0
             ? [.. settings.Upstreams.Select(static pair => new OpaqueUpstreamConfig(new ServiceReference(pair.Key), pair.Value))]
             : null,
         MeshGateway = settings.MeshGateway,
@@ -70,10 +74,14 @@ internal static class ServiceConfigResolver
             Map: null,
             [
                 .. settings.Upstreams.Select(static pair => CreateConfig(pair.Key, peer: "", pair.Value)),
-                .. settings.PeerUpstreams.Select(static upstream => CreateConfig(upstream.Name, upstream.Peer, upstream.Config)),
+                .. CreatePeerConfigs(settings),
             ]),
+        Format.IdsAndPeers when settings.PeerUpstreams.Count > 0 => new NamedUpstreamConfigs(Map: null, [.. CreatePeerConfigs(settings)]),
         _ => null,
     };
+
+    private static IEnumerable<NamedUpstreamConfig> CreatePeerConfigs(ServiceSettings settings) =>
+        settings.PeerUpstreams.Select(static upstream => CreateConfig(upstream.Name, upstream.Peer, upstream.Config));
 
     private static NamedUpstreamConfig CreateConfig(string name, string peer, FreeMap config) =>
         new(new PeeredServiceName(new ServiceName(name), peer), config);

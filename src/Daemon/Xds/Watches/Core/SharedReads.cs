@@ -1,5 +1,7 @@
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Envoy.Common;
+using Consul.Fast.Daemon.Envoy.Gateways;
+using Consul.Fast.Daemon.Envoy.Peers;
 using Consul.Fast.Daemon.Envoy.Sidecar;
 using Consul.Fast.Daemon.Envoy.Snapshot;
 using Consul.Fast.Daemon.Rpc;
@@ -18,13 +20,15 @@ internal static class SharedReads
     {
         ChainQuery chain => token.MayRead(AccessResource.Service, chain.Service),
         IntentionsQuery intentions => token.MayRead(AccessResource.Intention, intentions.Service),
+        ConsumerBundlesQuery bundles => token.MayWrite(AccessResource.Service, bundles.Service),
+        TrustBundleQuery or ImportedServicesQuery => token.MayWriteAny(AccessResource.Service),
         ConfigEntriesQuery { Name.Length: > 0 } entry => ConfigEntryAuthorization.MayRead(token, entry.Kind, entry.Name),
         _ => token.ReadsCatalog && IsCatalogOnly(query, datacenter),
     };
 
     /// <summary>
-    /// Returns whether a query needs no more than read access to the local services and nodes. The graph fails a derived query of this
-    /// list that reads a query outside it.
+    /// Returns whether a query needs no more than read access to all services and nodes of this datacenter, which includes its imports.
+    /// The graph fails a derived query of this list that reads a query outside it.
     /// </summary>
     public static bool IsCatalogOnly(MeshQuery query, string datacenter) => query switch
     {
@@ -34,6 +38,7 @@ internal static class SharedReads
         MeshGatewaysQuery gateways => gateways.Datacenter == datacenter,
         VirtualIpsQuery addresses => addresses.Datacenter == datacenter,
         DialedInstancesQuery dialed => dialed.Instances.Datacenter == datacenter,
+        PeerGatewaysTarget or GatewayAssignmentQuery { Target: PeerGatewaysTarget } or PeerConnectQuery or PeerVirtualIpsQuery => true,
         AllowedUpstreamsQuery or AllowedDestinationsQuery or DestinationGatewaysQuery or DestinationAssignmentQuery => true,
         _ => false,
     };
