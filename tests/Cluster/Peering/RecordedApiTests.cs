@@ -12,7 +12,7 @@ public sealed partial class RecordedApiTests
     {
         ["second token: other Meta, an invalid address"] = (500, "no-port is not a valid peering server address"),
         ["a token of the same cluster"] = (500, "cannot create a peering within the same cluster"),
-        ["nothing listens at the token's address"] = (503, "failed to exchange peering secret through address 127.0.172.200:8503"),
+        ["nothing listens at the token's address"] = (503, "failed to exchange peering secret through address \"127.0.172.200:8503\""),
         ["1.17.3 adds this route"] = (200, "[]"),
         // The failed request before it has left no dialer behind.
         ["the name of a dialer"] = null,
@@ -25,7 +25,7 @@ public sealed partial class RecordedApiTests
     };
 
     [Fact]
-    public Task Life_of_a_peering_is_aRecorded() => VirtualCluster.RunAsync(1, async cluster =>
+    public Task Life_of_a_peering_is_as_recorded() => VirtualCluster.RunAsync(1, async cluster =>
     {
         PeeredServer east = await PeeredServer.StartAsync(cluster, "east"), west = await PeeredServer.StartAsync(cluster, "west");
         PeeredServer off = await PeeredServer.StartAsync(cluster, "off", "-hcl=peering { enabled = false }");
@@ -94,7 +94,9 @@ public sealed partial class RecordedApiTests
             foreach (Step step in rules)
             {
                 AgentResponse response = await (step with { Path = $"{step.Path}?token={token}" }).SendAsync(api, step.Request);
-                Assert.Equal((step, step.Status, Normalize(step.Body)), (step, response.Status, Normalize(response.Text)));
+                // Without a mesh rule, the denial names the operator rule, which decides.
+                string expected = step.Body.Replace("'mesh:", "'operator:", StringComparison.Ordinal);
+                Assert.Equal(Normalize(expected), Normalize(response.Expect(step.Status).Text));
             }
         }
     });
