@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using Consul.Fast.Cluster.Tests.Faults.Mesh;
+using Consul.Fast.Cluster.Tests.Faults.Peering;
 using Xunit.Abstractions;
 
 namespace Consul.Fast.Cluster.Tests.Faults;
@@ -44,7 +45,7 @@ public sealed class FaultRunTests(ITestOutputHelper output)
             }
 
             using var last = new Round(deployment, history, number, FaultSchedule.CreateMeshFaults(), random.Next());
-            await last.RunAsync(FaultSchedule.CreateMeshWorkloads(last));
+            await last.RunAsync([.. FaultSchedule.CreateMeshWorkloads(last), new PeeringWorkload(last)]);
         }
         catch (Exception ex)
         {

@@ -14,7 +14,6 @@ internal static class FaultSchedule
         (0, static round => new DataplaneWorkload(round)), (0, static round => new MeshCaWorkload(round)),
         (1, static round => new ProxySettingsWorkload(round)), (1, static round => new DestinationWorkload(round)),
         (1, static round => new AwsLoginWorkload(round)), (3, static round => new ApiGatewayWorkload(round)),
-        (3, static round => new PeeringWorkload(round)),
     ];
 
     /// <summary>Returns the workloads of an ordinary round. To save CPU time, the mesh workloads take turns.</summary>
@@ -28,6 +27,7 @@ internal static class FaultSchedule
             new BlockingQueryWorkload(round), new PrefixWatchWorkload(round), new ReplicationWorkload(round),
             round.InitialLevel < 2 ? new StateLevelWorkload(round) : new TtlWorkload(round),
             mesh[turn % mesh.Length],
+            .. round.InitialLevel < 3 ? [] : (Workload[])[new PeeringWorkload(round)],
         ];
     }
 

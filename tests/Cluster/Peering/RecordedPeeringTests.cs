@@ -18,9 +18,10 @@ public sealed partial class RecordedPeeringTests
             JsonNode request = JsonNode.Parse(line)!["request"]!, expected = JsonNode.Parse(line)!["response"]!;
             (string method, string path, string body) = ($"{request["method"]}", $"{request["path"]}", $"{request["body"]}");
             AgentResponse response = await server.Api.Send(new HttpMethod(method), path, Encoding.UTF8.GetBytes(body));
-            bool isExpected = path == "/v1/catalog/register" ? response.Status >= 400
-                : response.Status == (int)expected["status"]!
-                    && response.Text.Contains(MatchedText().Match($"{expected["body"]}").Value, StringComparison.Ordinal);
+            // An invalid entry of a kind that Consul 1.10 lacks gets a 400 instead of Consul's 500.
+            int status = path == "/v1/config" && response.Status == 400 && (int)expected["status"]! >= 400 ? 400 : (int)expected["status"]!;
+            bool isExpected = response.Status == status
+                && response.Text.Contains(MatchedText().Match($"{expected["body"]}").Value, StringComparison.Ordinal);
             if (!isExpected && !DivergentRequest().IsMatch(path + body))
                 differences.Add($"{method} {path} {body[..Math.Min(body.Length, 120)]}: {response.Status} {response.Text}");
         }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.IO.Compression;
 using System.Text;
+using System.Text.RegularExpressions;
 
 namespace Consul.Fast.Cluster.Tests.Peering;
 
@@ -12,24 +13,27 @@ public sealed class IsolationTests
 {
     private const int Rounds = 2, ChangesPerRound = 60;
 
+    private readonly Violations _violations = new();
+
     [Fact]
-    public Task Imports_stay_apart_and_only_exports_leave_the_cluster()
+    public async Task Imports_stay_apart_and_only_exports_leave_the_cluster()
     {
         int seed = int.Parse(Environment.GetEnvironmentVariable("CONSUL_FAST_TEST_SEED") ?? "1", CultureInfo.InvariantCulture);
-        return VirtualCluster.RunAsync(seed, cluster => RunAsync(cluster, new Random(seed)));
+        await VirtualCluster.RunAsync(seed, cluster => RunAsync(cluster, new Random(seed)));
+        _violations.AssertNone();
     }
 
-    private static async Task RunAsync(VirtualCluster cluster, Random random)
+    private async Task RunAsync(VirtualCluster cluster, Random random)
     {
         await using var acceptor = new ScriptedAcceptor(cluster);
         PeeredServer west = await PeeredServer.StartAsync(cluster, "west", "-ui"), north = await PeeredServer.StartAsync(cluster, "north");
         ClusterAgent client = await cluster.StartClientAsync([west.Agent], PeeredServer.CreateFlags("west"));
-        AssertClassified([.. west.Agent.RoutePatterns.Union(client.RoutePatterns)]);
+        CheckClassified([.. west.Agent.RoutePatterns.Union(client.RoutePatterns)]);
         ScriptedStream east = await PeerAsync(west, north, acceptor);
 
         var local = new LocalCatalog(west, random);
         var remote = new RemoteCatalogs(east, north, west.Agent.Name, random);
-        var walk = new LookupWalk(west, client);
+        var walk = new LookupWalk(west, client, _violations);
         await west.WriteAsync("PUT", "/v1/kv/key", local.CreateMark());
         foreach (string name in (string[])["web", RemoteCatalogs.Service])
             await west.WriteAsync("POST", "/v1/query", new { Name = name, Service = new { Service = name } });
@@ -42,27 +46,27 @@ public sealed class IsolationTests
             await local.ChangeAsync(ChangesPerRound);
             await WriteToImportsAsync(client);
             await cluster.Delay(TimeSpan.FromSeconds(10));
-            if (imports is not null) AssertUnchanged(imports, await ReadImportsAsync(walk), "a local write");
+            if (imports is not null) CheckUnchanged(imports, await ReadImportsAsync(walk), "a local write");
 
             Dictionary<string, string> before = await walk.ReadLocalAsync();
             watchers.Events.Clear();
             await remote.ChangeAsync();
             await cluster.SettleAsync();
-            AssertUnchanged(before, await walk.ReadLocalAsync(), "an import");
+            CheckUnchanged(before, await walk.ReadLocalAsync(), "an import");
             imports = await ReadImportsAsync(walk);
             await watchers.AssertOpenAsync();
-            AssertPushed(watchers);
+            CheckPushed(watchers);
 
             string sent = string.Concat(east.Received.Select(static message => Encoding.Latin1.GetString(message.Bytes)));
-            AssertOnlyExports(local, "east", sent);
-            Assert.False(RemoteCatalogs.HasMark(sent), "an imported row was sent to east");
-            Assert.DoesNotMatch($"PRIVATE KEY|{PeeredServer.ManagementToken}", sent);
+            CheckOnlyExports(local, "east", sent);
+            _violations.AddIf(RemoteCatalogs.HasMark(sent), "an imported row was sent to east");
+            _violations.AddIf(sent.Contains("PRIVATE KEY") || sent.Contains(PeeredServer.ManagementToken), "a secret was sent to east");
             string stored = await ReadStateAsync(north);
-            AssertOnlyExports(local, "north", stored);
-            Assert.DoesNotMatch(RemoteCatalogs.EastMarks(), stored);
+            CheckOnlyExports(local, "north", stored);
+            _violations.AddIf(RemoteCatalogs.EastMarks().IsMatch(stored), "north has a row of east");
         }
 
-        // Both walks assert that the restored rows still belong to their peers.
+        // Both walks check that the restored rows still belong to their peers.
         (await west.Api.Put("/v1/snapshot", (await west.Api.Get("/v1/snapshot")).Expect(200).Body)).Expect(200);
         await cluster.SettleAsync();
         await walk.ReadLocalAsync();
@@ -82,72 +86,77 @@ public sealed class IsolationTests
         return east;
     }
 
-    private static void AssertClassified(string[] patterns)
+    private void CheckClassified(string[] patterns)
     {
-        string[] missing = [.. patterns.Except(RouteClasses.Patterns)], removed = [.. RouteClasses.Patterns.Except(patterns)];
-        Assert.True(
-            missing.Length + removed.Length == 0,
-            $"{nameof(RouteClasses)} must list every route. Add: {string.Join(' ', missing)}. Remove: {string.Join(' ', removed)}.");
+        CheckEmpty(patterns.Except(RouteClasses.Patterns), $"add these routes to {nameof(RouteClasses)}");
+        CheckEmpty(RouteClasses.Patterns.Except(patterns), $"remove these routes from {nameof(RouteClasses)}");
     }
 
-    private static async Task WriteToImportsAsync(ClusterAgent agent)
+    private async Task WriteToImportsAsync(ClusterAgent agent)
     {
         foreach ((string path, string body, bool mustFail) in RouteClasses.Writes)
         {
             AgentResponse response = await agent.Api.Put(path, body);
-            Assert.True(mustFail == response.Status >= 400, $"{path} {body} returned {response.Status} {response.Text}");
-            Assert.DoesNotContain("\"Found\":true", response.Text);
+            bool isWrong = response.Status >= 400 != mustFail || response.Text.Contains("\"Found\":true");
+            _violations.AddIf(isWrong, $"{path} {body} returned {response.Status}", response.Text);
         }
     }
 
-    private static void AssertUnchanged(Dictionary<string, string> before, Dictionary<string, string> after, string cause)
+    private void CheckUnchanged(Dictionary<string, string> before, Dictionary<string, string> after, string cause)
     {
-        string[] changed = [.. before.Keys.Where(lookup => before[lookup] != after[lookup])];
-        if (changed is [string first, ..]) Assert.Fail($"{cause} changed {string.Join(", ", changed)}:\n{before[first]}\n{after[first]}");
+        foreach ((string lookup, string result) in before)
+            _violations.AddIf(result != after[lookup], $"{cause} changed {lookup}", $"{result} -> {after[lookup]}");
     }
 
-    /// <summary>Returns the results of the lookups that name a peer, and asserts that they have only that peer's rows.</summary>
-    private static async Task<Dictionary<string, string>> ReadImportsAsync(LookupWalk walk)
+    /// <summary>Returns the results of the lookups that name a peer, and checks that they have only that peer's rows.</summary>
+    private async Task<Dictionary<string, string>> ReadImportsAsync(LookupWalk walk)
     {
         Dictionary<string, string> east = await walk.ReadCatalogAsync("east"), north = await walk.ReadCatalogAsync("north");
-        foreach ((string lookup, string result) in east) AssertFromEast(lookup, result);
-        foreach ((string lookup, string result) in north)
-            Assert.False(LocalCatalog.Marks().IsMatch(result) || RemoteCatalogs.EastMarks().IsMatch(result), $"{lookup} returned {result}");
+        foreach ((string lookup, string result) in east) CheckOnePeer(lookup, result, RemoteCatalogs.NorthMarks());
+        foreach ((string lookup, string result) in north) CheckOnePeer(lookup, result, RemoteCatalogs.EastMarks());
         foreach ((string lookup, string result) in east.Concat(north).Where(static each => each.Key.Contains("/health/service/faronly")))
-            Assert.True(RemoteCatalogs.HasMark(result), $"{lookup} returned no import: {result}");
+            _violations.AddIf(!RemoteCatalogs.HasMark(result), $"{lookup} returned no import", result);
         return east.Concat(north).ToDictionary();
     }
 
-    private static void AssertFromEast(string source, string text) =>
-        Assert.False(
-            LocalCatalog.Marks().IsMatch(text) || RemoteCatalogs.NorthMarks().IsMatch(text), $"{source} has a foreign row: {text}");
+    private void CheckOnePeer(string source, string text, Regex otherPeer) =>
+        _violations.AddIf(LocalCatalog.Marks().IsMatch(text) || otherPeer.IsMatch(text), $"{source} has a row of another cluster", text);
 
     /// <summary>Checks the events since the imports began to change, and all xDS resources.</summary>
-    private static void AssertPushed(Watchers watchers)
+    private void CheckPushed(Watchers watchers)
     {
-        Assert.NotEmpty(watchers.Events);
+        _violations.AddIf(watchers.Events.IsEmpty, "the streams of east's service had no event");
         foreach ((string stream, string data) in watchers.Events)
         {
-            Assert.True(stream.EndsWith("peer=east", StringComparison.Ordinal), $"an import caused an event on {stream}: {data}");
-            AssertFromEast(stream, data);
+            _violations.AddIf(!stream.EndsWith("peer=east", StringComparison.Ordinal), $"an import caused an event on {stream}", data);
+            CheckOnePeer(stream, data, RemoteCatalogs.NorthMarks());
         }
 
+        HashSet<string> withLocalRows = [], withImports = [];
         foreach ((string client, string name, string content) in watchers.Resources)
         {
-            if (name.EndsWith(RecordedClusters.EastTrustDomain, StringComparison.Ordinal)) AssertFromEast($"{name} of {client}", content);
-            else Assert.False(RemoteCatalogs.HasMark(content), $"{name} of {client} has an imported row");
+            bool isEasts = name.EndsWith(RecordedClusters.EastTrustDomain, StringComparison.Ordinal);
+            if (isEasts) CheckOnePeer($"{name} of {client}", content, RemoteCatalogs.NorthMarks());
+            else _violations.AddIf(RemoteCatalogs.HasMark(content), $"{name} of {client} has an imported row");
+            if (RemoteCatalogs.HasMark(content)) withImports.Add(client);
+            if (LocalCatalog.Marks().IsMatch(content)) withLocalRows.Add(client);
         }
 
-        Assert.Contains(watchers.Resources, static resource => resource.Client == "sidecar" && RemoteCatalogs.HasMark(resource.Content));
-        Assert.Empty(Watchers.XdsClients.Except(
-            watchers.Resources.Where(static r => LocalCatalog.Marks().IsMatch(r.Content)).Select(static r => r.Client)));
+        _violations.AddIf(!withImports.Contains("sidecar"), "the sidecar's peered upstream has no endpoints");
+        CheckEmpty(Watchers.XdsClients.Except(withLocalRows), "these xDS clients have no local endpoints");
     }
 
-    private static void AssertOnlyExports(LocalCatalog local, string peer, string content)
+    private void CheckOnlyExports(LocalCatalog local, string peer, string content)
     {
         HashSet<string> marks = [.. LocalCatalog.Marks().Matches(content).Select(static match => match.Value)];
-        Assert.All(marks, mark => Assert.True(local.WasExported(peer, mark), $"{peer} has {mark}, which was never exported to it"));
-        Assert.Empty(local.GetExported(peer).Except(marks));
+        CheckEmpty(marks.Where(mark => !local.WasExported(peer, mark)), $"{peer} has values that were never exported to it");
+        CheckEmpty(local.GetExported(peer).Except(marks), $"{peer} lacks exported values");
+    }
+
+    private void CheckEmpty(IEnumerable<string> items, string subject)
+    {
+        string list = string.Join(' ', items);
+        _violations.AddIf(list.Length > 0, subject, list);
     }
 
     /// <summary>Returns a cluster's whole replicated state as text.</summary>

@@ -6,7 +6,7 @@ namespace Consul.Fast.Cluster.Tests.Peering;
 /// <summary>
 /// Sends the reads of <see cref="RouteClasses"/> through a server and a client agent, and queries every kind of DNS name.
 /// </summary>
-internal sealed class LookupWalk(PeeredServer server, ClusterAgent client)
+internal sealed class LookupWalk(PeeredServer server, ClusterAgent client, Violations violations)
 {
     /// <summary>These select an RPC, the agent cache and a subscription.</summary>
     private static readonly string[] s_modes = ["", "cached", "index=1&wait=1ms"];
@@ -15,19 +15,19 @@ internal sealed class LookupWalk(PeeredServer server, ClusterAgent client)
 
     private readonly ClusterAgent[] _agents = [server.Agent, client];
 
-    /// <summary>Returns the result of each lookup that names no peer, and asserts that none has an imported row.</summary>
+    /// <summary>Returns the result of each lookup that names no peer, and checks that none has an imported row.</summary>
     public async Task<Dictionary<string, string>> ReadLocalAsync()
     {
         Dictionary<string, string> results = await ReadCatalogAsync(peer: null);
         foreach (ClusterAgent agent in _agents)
         {
             foreach (string path in RouteClasses.Stable.Paths) results[$"{agent} {path}"] = Format(await agent.Api.Get(path));
-            foreach (string path in RouteClasses.Volatile.Paths) AssertLocal($"{agent} {path}", (await agent.Api.Get(path)).Text);
+            foreach (string path in RouteClasses.Volatile.Paths) CheckLocal($"{agent} {path}", (await agent.Api.Get(path)).Text);
             foreach (string path in RouteClasses.Labeled.Paths)
                 results[$"{agent} {path}"] = string.Concat((await agent.Api.Get(path)).Expect(200).Json.EnumerateArray().Where(IsLocal));
         }
 
-        foreach ((string lookup, string result) in results) AssertLocal(lookup, result);
+        foreach ((string lookup, string result) in results) CheckLocal(lookup, result);
         return results;
     }
 
@@ -84,7 +84,7 @@ internal sealed class LookupWalk(PeeredServer server, ClusterAgent client)
 
     private static bool IsLocal(JsonElement row) => !row.TryGetProperty("PeerName", out JsonElement peer) || peer.GetString() is "";
 
-    private static void AssertLocal(string lookup, string result) => Assert.False(
+    private void CheckLocal(string lookup, string result) => violations.AddIf(
         RemoteCatalogs.HasMark(result) || (result.Contains(RemoteCatalogs.Node) && !lookup.Contains(RemoteCatalogs.Node)),
-        $"{lookup} returned an imported row: {result}");
+        $"{lookup} returned an imported row", result);
 }

@@ -106,7 +106,7 @@ internal static class RouteClasses
         ("/v1/catalog/deregister", """{"Node":"faraway"}""", false),
         ("/v1/catalog/deregister", """{"Node":"faraway","PeerName":"east"}""", true),
         ("/v1/coordinate/update", """{"Node":"faraway","Coord":{"Vec":[0,0,0,0,0,0,0,0],"Error":1,"Adjustment":0,"Height":1}}""", false),
-        ("/v1/internal/service-virtual-ip", """{"ServiceName":"faronly","ManualVIPs":["192.0.2.1"]}""", false),
+        ("/v1/internal/service-virtual-ip", """{"Service":"faronly","ManualVIPs":["192.0.2.1"]}""", false),
         ("/v1/session/create", """{"Node":"faraway","NodeChecks":[]}""", true),
         ("/v1/txn", """[{"Node":{"Verb":"get","Node":{"Node":"faraway"}}}]""", true),
         ("/v1/txn", """[{"Service":{"Verb":"get","Node":"faraway","Service":{"ID":"web"}}}]""", true),

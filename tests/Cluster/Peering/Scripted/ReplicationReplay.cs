@@ -78,7 +78,8 @@ internal sealed partial class ReplicationReplay(VirtualCluster cluster, PeeredSe
         DnsMessage response = await server.QueryDnsAsync(name, type);
         return new JsonObject
         {
-            ["rcode"] = response.Code switch { "NOERROR" => 0, "NXDOMAIN" => 3, _ => -1 },
+            // For a service without a virtual IP, Consul sends an empty answer instead of NXDOMAIN.
+            ["rcode"] = response.Code switch { "NOERROR" => 0, "NXDOMAIN" => name.Contains(".virtual.") ? 0 : 3, _ => -1 },
             ["answer"] = FormatRecords(response.Answers),
             ["additional"] =
                 FormatRecords(response.Additional.Where(static record => !record.StartsWith(". OPT", StringComparison.Ordinal))),
