@@ -16,11 +16,10 @@ public sealed class IsolationTests
     private readonly Violations _violations = new();
 
     [Fact]
-    public async Task Imports_stay_apart_and_only_exports_leave_the_cluster()
+    public Task Imports_stay_apart_and_only_exports_leave_the_cluster()
     {
         int seed = int.Parse(Environment.GetEnvironmentVariable("CONSUL_FAST_TEST_SEED") ?? "1", CultureInfo.InvariantCulture);
-        await VirtualCluster.RunAsync(seed, cluster => RunAsync(cluster, new Random(seed)));
-        _violations.AssertNone();
+        return VirtualCluster.RunAsync(seed, cluster => RunAsync(cluster, new Random(seed)));
     }
 
     private async Task RunAsync(VirtualCluster cluster, Random random)
@@ -71,6 +70,7 @@ public sealed class IsolationTests
         await cluster.SettleAsync();
         await walk.ReadLocalAsync();
         await ReadImportsAsync(walk);
+        _violations.AssertNone();
     }
 
     /// <summary>The cluster dials the scripted peer <c>east</c>, and accepts the real peer <c>north</c>.</summary>
@@ -142,7 +142,8 @@ public sealed class IsolationTests
             if (LocalCatalog.Marks().IsMatch(content)) withLocalRows.Add(client);
         }
 
-        _violations.AddIf(!withImports.Contains("sidecar"), "the sidecar's peered upstream has no endpoints");
+        string names = string.Join(' ', watchers.Resources.Where(static each => each.Client == "sidecar").Select(static each => each.Name));
+        _violations.AddIf(!withImports.Contains("sidecar"), "the sidecar's peered upstream has no endpoints", names);
         CheckEmpty(Watchers.XdsClients.Except(withLocalRows), "these xDS clients have no local endpoints");
     }
 

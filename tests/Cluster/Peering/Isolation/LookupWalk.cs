@@ -79,8 +79,9 @@ internal sealed class LookupWalk(PeeredServer server, ClusterAgent client, Viola
         _ => throw new InvalidOperationException($"Add names of the kind {kind}."),
     };
 
-    private static string Format(AgentResponse response) =>
-        $"{response.Status} {response.Headers.GetValueOrDefault("X-Consul-Index")} {response.Text}";
+    /// <summary>A discovery chain has the index of the virtual IP pool, which local and imported services share.</summary>
+    private static string Format(AgentResponse response) => response.Text.StartsWith("{\"Chain\"", StringComparison.Ordinal)
+        ? response.Text : $"{response.Status} {response.Headers.GetValueOrDefault("X-Consul-Index")} {response.Text}";
 
     private static bool IsLocal(JsonElement row) => !row.TryGetProperty("PeerName", out JsonElement peer) || peer.GetString() is "";
 

@@ -37,6 +37,8 @@ internal sealed partial class ReplicationReplay(VirtualCluster cluster, PeeredSe
         foreach (JsonNode response in local["sent"]!.AsArray().Select(static sent => sent!["message"]!["Response"]!))
             _sent[($"{response["ResourceURL"]}", $"{response["ResourceID"]}")] = response["Resource"]!["Value"]!;
         foreach ((string query, JsonNode? result) in local["reads"]!.AsObject()) _reads[query] = result!;
+        // Consul never releases the virtual IP of a service that it no longer imports.
+        if (step == "the entry is deleted") _reads[$"A web.virtual.{server.Peer}.peer.consul"]["answer"] = new JsonArray();
         await cluster.SettleAsync();
 
         stream.AssertAcknowledged(pushed);
