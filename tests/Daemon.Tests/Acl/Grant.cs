@@ -18,7 +18,7 @@ internal static class Grant
     {
         (string subject, string level) = Split(word, ':');
         (string resource, string name) = Split(subject, '=');
-        if (s_plain.Contains(resource)) return $"{resource} = \"{level}\"\n";
+        if (s_plain.Contains(resource) || resource is "mesh" or "peering") return $"{resource} = \"{level}\"\n";
         bool isPrefix = name.Length == 0 || name.EndsWith('*');
         string block = (resource == "intention" ? "service" : resource) + (isPrefix ? "_prefix" : "");
         string body = resource == "intention" ? $"policy = \"deny\" intentions = \"{level}\"" : $"policy = \"{level}\"";
