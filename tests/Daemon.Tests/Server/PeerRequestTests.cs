@@ -12,6 +12,19 @@ namespace Consul.Fast.Daemon.Tests.Server;
 public sealed class PeerRequestTests
 {
     [Theory]
+    [InlineData("catalog/register", """{"Node":"x","Address":"10.0.0.1","PeerName":"east"}""", "register requests")]
+    [InlineData("catalog/register", """{"Node":"x","Address":"10.0.0.1","Service":{"Service":"s","PeerName":"east"}}""", "register requests")]
+    [InlineData("catalog/deregister", """{"Node":"x","PeerName":"east"}""", "deregister requests")]
+    [InlineData("txn", """[{"Node":{"Verb":"delete","Node":{"Node":"x","PeerName":"east"}}}]""", "run transactions")]
+    [InlineData("txn", """[{"Node":{"Verb":"get","Node":{"Node":"x","PeerName":"east"}}}]""", "run transactions")]
+    public async Task Http_body_cannot_address_imported_rows(string path, string body, string action)
+    {
+        await using TestServer server = await TestServer.StartAsync();
+        Reply reply = await server.PutAsync("/v1/" + path, body);
+        Assert.Equal((500, $"cannot {action} with PeerName in them", 0), (reply.Status, reply.Body, server.Store.Current.Level));
+    }
+
+    [Theory]
     [InlineData("Catalog.ListServices", """{"PeerName":"PEER"}""")]
     [InlineData("Catalog.GatewayServices", """{"ServiceName":"web","PeerName":"PEER"}""")]
     [InlineData("Coordinate.ListNodes", """{"PeerName":"PEER"}""")]

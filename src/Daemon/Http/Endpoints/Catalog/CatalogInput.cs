@@ -24,6 +24,7 @@ internal static class CatalogInput
             TaggedAddresses = fields.StringMap("TaggedAddresses"),
             NodeMeta = fields.StringMap("NodeMeta"),
             Locality = fields.Nested("Locality", RecordInput.Locality, "Locality"),
+            PeerName = fields.String("PeerName"),
             Service = fields.Nested("NodeService", RecordInput.NodeService, "Service"),
             Check = fields.Nested("HealthCheck", RecordInput.HealthCheck, "Check"),
             Checks = fields.List("HealthCheck", RecordInput.HealthCheck, "Checks") is { } checks ? [.. checks.OfType<HealthCheck>()] : null,
@@ -45,6 +46,7 @@ internal static class CatalogInput
             Node = fields.String("Node"),
             ServiceId = fields.String("ServiceID"),
             CheckId = fields.Named("types.CheckID", "CheckID"),
+            PeerName = fields.String("PeerName"),
         };
         _ = fields.String("Address");
         Ignore(fields);
