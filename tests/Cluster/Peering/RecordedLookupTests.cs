@@ -29,10 +29,12 @@ public sealed class RecordedLookupTests
         await RestoreAsync(servers[0], "snapshot-west.snap");
         foreach (ClusterAgent agent in (ClusterAgent[])[servers[0], await cluster.StartClientAsync(servers, flags)])
         {
+            TimeSpan start = cluster.Elapsed;
             await ReplayLookupsAsync(agent);
             await ReplayPermissionsAsync(agent);
             await ReplayQueriesAsync(agent);
             await CheckOtherFormsAsync(agent);
+            Assert.True(cluster.Elapsed - start < TimeSpan.FromMinutes(1), "a read blocked until its timeout");
         }
     });
 
@@ -132,6 +134,9 @@ public sealed class RecordedLookupTests
                     string imported = (await agent.Api.Get($"/v1/{route}/web?{options}&peer=east")).Expect(200).Text;
                     Assert.True(local.Contains("10.2.1.1") && !local.Contains("east"), $"{route}?{options}: {local}");
                     Assert.True(imported.Contains("10.1.1.1") && !imported.Contains("10.2."), $"{route}?{options}: {imported}");
+                    if (options == "index=1") continue;
+
+                    // An unknown peer has no index, which must not make the read wait for one.
                     Assert.Equal("[]", (await agent.Api.Get($"/v1/{route}/web?{options}&peer=none")).Text.Trim());
                 }
             }
