@@ -17,9 +17,14 @@ internal static class IdentityRules
     /// <summary>Returns the rules for a node identity: register the node and discover all services.</summary>
     public static AccessRules ForNode(string name) => Expand(Writes(AccessResource.Node, name), ReadsAll(AccessResource.Service));
 
-    /// <summary>Returns the rules with which a server reads the data that its xDS streams share.</summary>
-    public static AccessRules ForMeshReads() =>
-        new() { Mesh = AccessLevel.Read, Named = [ReadsAll(AccessResource.Service), ReadsAll(AccessResource.Node)] };
+    /// <summary>
+    /// Returns the rules with which a server reads the data that its xDS streams share. Reading trust bundles needs <c>service:write</c>.
+    /// </summary>
+    public static AccessRules ForMeshReads() => new()
+    {
+        Mesh = AccessLevel.Read,
+        Named = [Writes(AccessResource.Service, "") with { IsPrefix = true }, ReadsAll(AccessResource.Node)],
+    };
 
     /// <summary>Returns the rules of all identities that are valid in a datacenter.</summary>
     public static IEnumerable<AccessRules> Expand(

@@ -7,8 +7,8 @@ namespace Consul.Fast.Daemon.Role;
 internal interface IProxyCatalog
 {
     /// <summary>
-    /// Runs a stale read on this server's state, with permission to read all nodes, services, intentions and mesh config entries. The
-    /// request's token and datacenter are ignored, so the caller must authorize whoever receives the result.
+    /// Runs a stale read on this server's state, with permission to read all nodes, services, intentions, trust bundles and mesh
+    /// config entries. The request's token and datacenter are ignored, so the caller must authorize the result's recipient.
     /// </summary>
     ValueTask<RpcResult<TReply>> ReadAsync<TRequest, TReply>(ServiceMethod<TRequest, TReply> method, TRequest request)
         where TRequest : QueryRequest;

@@ -5,7 +5,6 @@ namespace Consul.Fast.Daemon.Text;
 /// <summary>Error messages for unsupported features of later Consul versions, shared by configuration files, the API and the CLI.</summary>
 internal static class Unsupported
 {
-    public const string Peering = "cluster peering is not supported";
     public const string OtherCatalog = "The v2 catalog (resources) is not supported. Use the /v1/catalog and /v1/agent endpoints.";
     public const string Partitions = "Partitions are a Consul Enterprise feature";
     public const string OsService = "os_service checks work on Windows only";

@@ -55,7 +55,8 @@ internal sealed class ServiceEvents(EventPublisher publisher, StateStore store, 
             {
                 ClusterState state = store.Current;
                 QueryResult<IReadOnlyList<CheckServiceNode>> found = Find(state);
-                (_lineage, _version, _instances, _index) = (state.Lineage, state.Version, found.Value, found.Index);
+                // A peer without imports has index 0, but a subscriber waits for a snapshot with a higher index.
+                (_lineage, _version, _instances, _index) = (state.Lineage, state.Version, found.Value, Math.Max(found.Index, 1));
                 _ = FollowAsync();
             }
 
