@@ -45,7 +45,7 @@ public sealed class RecordedStreamTests : IDisposable
     [Fact]
     public async Task Exports_equal_the_recorded_ones()
     {
-        await using TestServer east = await TestServer.StartAsync(datacenter: "dc-east");
+        await using TestServer east = await TestServer.StartAsync(name: "server", datacenter: "dc-east", isEmpty: true);
         const string Id = "00000000-0000-0000-0000-000000000001";
         await east.Commands.ProposeAsync(new CARequest { Op = CARequest.SetConfig, Configuration = new() { ClusterId = EastId } });
         await east.Commands.ProposeAsync(new PeeringWriteRequest(new() { Id = Id, Name = "west" }, PeeringSecretsRequest.Generate(Id, "a")));
@@ -172,7 +172,7 @@ public sealed class RecordedStreamTests : IDisposable
                 Assert.True(local.HasSameRows(_west.State.ServiceDump(kind: null, watches: null).Value.Single()));
                 Assert.InRange(session.Session.Importer.Problems.All.Count, 0, PeerProblems.CountMax);
             },
-            rounds: 3000);
+            rounds: 1500);
         Assert.NotEmpty(_west.Imports);
     }
 

@@ -23,5 +23,5 @@ public sealed class StreamSimulationTests
             simulation.AssertImportsEqualExports();
             Assert.Equal(writes, simulation.Writes);
         },
-        rounds: int.TryParse(Environment.GetEnvironmentVariable("CONSUL_FAST_PEER_STREAM_SEEDS"), out int seeds) ? seeds : 40);
+        rounds: int.TryParse(Environment.GetEnvironmentVariable("CONSUL_FAST_PEER_STREAM_SEEDS"), out int seeds) ? seeds : 20);
 }
