@@ -32,6 +32,7 @@ public sealed class PeeringTests
         (await east.Client.Api.Put($"/v1/agent/check/fail/service:web?{Manager}")).Expect(200);
         await west.UntilResolvesAsync("web.service.east.peer.consul", null);
         await west.UntilResolvesAsync("web.service.consul", "192.0.2.1");
+        (await east.Client.Api.Put($"/v1/agent/check/pass/service:web?{Manager}")).Expect(200);
 
         // The dialer is killed first, and then the acceptor. Each catches up with a change that it has missed.
         foreach ((SecuredPeer killed, SecuredPeer other) in new[] { (west, east), (east, west) })
@@ -57,7 +58,7 @@ public sealed class PeeringTests
     {
         int port = Ports.Free();
         using Agent server = await Agent.StartAsync(
-            new AgentOptions { Flags = ["-datacenter=dc-east", "-api-version=1.21", $"-grpc-tls-port={port}"] });
+            new AgentOptions { NodeName = "restored", Flags = ["-datacenter=dc-east", "-api-version=1.21", $"-grpc-tls-port={port}"] });
         CommandResult restore = await server.Run("snapshot", "restore", RecordedClusters.GetPath("snapshot-east.snap"));
         Assert.True(restore.Exit == 0, restore.Error);
         JsonElement roots = (await server.Api.Get("/v1/connect/ca/roots")).Expect(200).Json;
