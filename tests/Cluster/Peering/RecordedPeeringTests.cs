@@ -19,8 +19,8 @@ public sealed partial class RecordedPeeringTests
             (string method, string path, string body) = ($"{request["method"]}", $"{request["path"]}", $"{request["body"]}");
             AgentResponse response = await server.Api.Send(new HttpMethod(method), path, Encoding.UTF8.GetBytes(body));
             int status = (int)expected["status"]!;
-            // An invalid entry or registration with content that Consul 1.10 lacks gets a 400.
-            if (status == 500 && response.Status == 400 && (path is "/v1/config" or "/v1/catalog/register")) status = 400;
+            // An invalid entry of a kind that Consul 1.10 lacks gets a 400.
+            if (status == 500 && response.Status == 400 && path == "/v1/config") status = 400;
             bool isExpected = response.Status == status
                 && response.Text.Contains(MatchedText().Match($"{expected["body"]}").Value, StringComparison.Ordinal);
             if (!isExpected && !DivergentRequest().IsMatch(path + body))
