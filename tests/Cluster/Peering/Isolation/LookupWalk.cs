@@ -79,9 +79,15 @@ internal sealed class LookupWalk(PeeredServer server, ClusterAgent client, Viola
         _ => throw new InvalidOperationException($"Add names of the kind {kind}."),
     };
 
-    /// <summary>A discovery chain has the index of the virtual IP pool, which local and imported services share.</summary>
-    private static string Format(AgentResponse response) => response.Text.StartsWith("{\"Chain\"", StringComparison.Ordinal)
-        ? response.Text : $"{response.Status} {response.Headers.GetValueOrDefault("X-Consul-Index")} {response.Text}";
+    private static string Format(AgentResponse response)
+    {
+        // A discovery chain has the index of the virtual IP pool, which local and imported services share.
+        if (response.Text.StartsWith("{\"Chain\"", StringComparison.Ordinal)) return response.Text;
+        // A prepared query shuffles its instances.
+        return response.Text.Contains("\"Failovers\"", StringComparison.Ordinal)
+            ? string.Concat(response.Json.GetProperty("Nodes").EnumerateArray().Select(static row => $"{row}").Order())
+            : $"{response.Status} {response.Headers.GetValueOrDefault("X-Consul-Index")} {response.Text}";
+    }
 
     private static bool IsLocal(JsonElement row) => !row.TryGetProperty("PeerName", out JsonElement peer) || peer.GetString() is "";
 

@@ -62,7 +62,7 @@ internal static class RouteClasses
         /v1/kv/ ?recurse
         /v1/operator/usage
         /v1/query
-        /v1/query/ web/execute?near=_agent faronly/execute
+        /v1/query/ web/execute faronly/execute
         /v1/session/list
         /v1/session/node/ $node
         /v1/status/leader
