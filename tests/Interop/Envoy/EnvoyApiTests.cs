@@ -57,12 +57,18 @@ public sealed class EnvoyApiTests
     {
         using MeshFixture acceptor = await MeshFixture.StartAsync(withPeering: true), dialer = await MeshFixture.StartAsync(withPeering: true);
         await PeeringScenario.WriteAsync(acceptor.Agent, dialer.Agent);
+        string[] parts =
+            ["failover-target~1", "exported~api", "exported~db", "SANITIZE_SET", "x-forwarded-client-cert", "remote_peering_servers", "gateway.example"];
         List<ServedResource> documents = [];
-        foreach (string proxy in PeeringScenario.Proxies) documents.AddRange(await MeshFixture.FetchAsync(dialer.GrpcPort, proxy, new EnvoyVersion(35)));
-        string text = string.Concat(documents.Select(static resource => resource.Decode().ToJsonString()));
-        Assert.All(
-            ["failover-target~1", "exported~api", "exported~db", "SANITIZE_SET", "x-forwarded-client-cert", "remote_peering_servers", "gateway.example"],
-            part => Assert.Contains(part, text, StringComparison.Ordinal));
+        await Until.True(
+            async () =>
+            {
+                documents.Clear();
+                foreach (string proxy in PeeringScenario.Proxies) documents.AddRange(await MeshFixture.FetchAsync(dialer.GrpcPort, proxy, new(35)));
+                string text = string.Concat(documents.Select(static resource => resource.Decode().ToJsonString()));
+                return parts.All(text.Contains);
+            },
+            "the proxies have every kind of resource for peers");
         string findings = await CheckAsync(documents);
         Assert.True(findings.Length == 0, findings);
     }
