@@ -76,7 +76,7 @@ internal sealed class ServerSource(
         OverrideMeshGateway = new MeshGatewayConfig(query.MeshGatewayMode),
     };
 
-    private static object? EmptyIfMethodIsUnknown<T>(string error) => RpcErrors.IsUnknownMethod(error) ? Array.Empty<T>() : null;
+    private static T[]? EmptyIfMethodIsUnknown<T>(string error) => RpcErrors.IsUnknownMethod(error) ? [] : null;
 
     /// <summary>Compares replies by content. A server also ends a blocking query for writes that leave the result as it was.</summary>
     private static bool HaveSameEncoding<T>(RpcEncoder<RpcResult<T>> write, T left, T right)
