@@ -23,22 +23,35 @@ internal static class ProtobufRecords
         var writer = new MsgPackWriter(output);
         if (type == CommandType.PeeringWrite) ClusterPeeringCodec.Write(writer, ClusterPeeringProtobuf.Read(ref reader));
         else if (type == CommandType.TrustBundleWrite) PeeringTrustBundleCodec.Write(writer, PeeringTrustBundleProtobuf.Read(ref reader));
-        else WriteSecrets(writer, PeeringSecretsProtobuf.Read(ref reader), hidesSecrets);
+        else PrintedSecretsCodec.Write(writer, ToPrinted(PeeringSecretsProtobuf.Read(ref reader), hidesSecrets));
         return wrapper.Failed || reader.Failed
             ? throw new InvalidDataException($"a record of type {(int)type} cannot be decoded") : output.WrittenSpan;
     }
 
-    private static void WriteSecrets(MsgPackWriter writer, PeeringSecrets secrets, bool hidesSecrets)
+    private static PrintedSecrets ToPrinted(PeeringSecrets secrets, bool hidesSecrets)
     {
-        (string Key, string Value)[] fields =
-            [("Establishment", secrets.Establishment), ("Active", secrets.Active), ("Pending", secrets.Pending)];
-        writer.WriteMapHeader(1 + fields.Length);
-        writer.WriteKey("PeerID"u8);
-        writer.WriteString(secrets.PeeringId);
-        foreach ((string key, string value) in fields)
+        return new()
         {
-            writer.WriteString(key);
-            writer.WriteString(hidesSecrets && value.Length > 0 ? Hidden : value);
-        }
+            PeeringId = secrets.PeeringId,
+            Establishment = Print(secrets.Establishment),
+            Active = Print(secrets.Active),
+            Pending = Print(secrets.Pending),
+        };
+
+        string Print(string secret) => hidesSecrets && secret.Length > 0 ? Hidden : secret;
     }
+}
+
+/// <summary>The msgpack form of <see cref="PeeringSecrets"/>, which has no generated codec so that no response can include it.</summary>
+[ConsulStruct]
+internal sealed record PrintedSecrets
+{
+    [Field("PeerID")]
+    public string PeeringId { get; init; } = "";
+
+    public string Establishment { get; init; } = "";
+
+    public string Active { get; init; } = "";
+
+    public string Pending { get; init; } = "";
 }

@@ -113,7 +113,7 @@ internal sealed class PeerAcceptor : IPeerListener
     private async ValueTask<GrpcStatus> RunAsync(
         PeerTerm term, Http2Stream stream, GrpcMessageBuffer input, ClusterPeering peering, string secret)
     {
-        PeerLink link = term.GetLink(peering.Id);
+        PeeringLink link = term.GetLink(peering.Id);
         link.Stream?.DisplaceIfSilent();
         using var timeout = new TimeoutSource(s_slotTimeout, _context.Time, term.Leadership);
         using IDisposable? slot = await link.TryEnterAsync(timeout.Token);

@@ -50,7 +50,7 @@ internal sealed class PeerCall : IAsyncDisposable
     public static async ValueTask<(PeerCall? Call, string? Error)> DialAsync(
         PeerContext context, ClusterPeering dialer, string address, string path, CancellationToken cancellation)
     {
-        if (PeerAddress.Split(address, out string host, out ushort port) is { } invalid) return (null, invalid);
+        if (PeerServerAddress.Split(address, out string host, out ushort port) is { } invalid) return (null, invalid);
         if (LoadRoots(context, dialer, out string? error) is not { } tls) return (null, "the peer's CA is unusable: " + error);
         NameLookupResult found = await ResolveAsync(host, context.Time, cancellation);
         // The OS chooses the source address, because the route to a peer may use another interface than the cluster does.

@@ -16,7 +16,7 @@ namespace Consul.Fast.Daemon.Server.PeerStreams;
 /// </summary>
 /// <param name="input">Holds the bytes that followed Open; null for a dialer.</param>
 internal sealed class PeerStreamDriver(
-    PeerContext context, PeerLink link, PeerSessionOptions options, Http2Stream stream, GrpcMessageBuffer? input)
+    PeerContext context, PeeringLink link, PeerSessionOptions options, Http2Stream stream, GrpcMessageBuffer? input)
 {
     /// <summary>How long the peer may take to read Terminated, or to end its side afterwards.</summary>
     public static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(3);

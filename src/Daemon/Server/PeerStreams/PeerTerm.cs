@@ -10,13 +10,13 @@ namespace Consul.Fast.Daemon.Server.PeerStreams;
 /// <param name="leadership">Canceled when the term ends.</param>
 internal sealed class PeerTerm(PeerContext context, CancellationToken leadership)
 {
-    private readonly ConcurrentDictionary<string, PeerLink> _links = new(StringComparer.OrdinalIgnoreCase);
+    private readonly ConcurrentDictionary<string, PeeringLink> _links = new(StringComparer.OrdinalIgnoreCase);
 
     public CancellationToken Leadership => leadership;
 
-    public PeerLink GetLink(string peeringId) => _links.GetOrAdd(peeringId, static (_, context) => new PeerLink(context), context);
+    public PeeringLink GetLink(string peeringId) => _links.GetOrAdd(peeringId, static (_, context) => new PeeringLink(context), context);
 
-    public PeerLink? FindLink(string peeringId) => _links.GetValueOrDefault(peeringId);
+    public PeeringLink? FindLink(string peeringId) => _links.GetValueOrDefault(peeringId);
 
     /// <summary>Runs until the term ends and no stream writes any more.</summary>
     public async Task RunAsync()
@@ -35,7 +35,7 @@ internal sealed class PeerTerm(PeerContext context, CancellationToken leadership
         }
 
         await Task.WhenAll(workers.Values);
-        foreach (PeerLink link in _links.Values) (await link.EnterAsync()).Dispose();
+        foreach (PeeringLink link in _links.Values) (await link.EnterAsync()).Dispose();
     }
 
     private async Task WorkAsync(string id)

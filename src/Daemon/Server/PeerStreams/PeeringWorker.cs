@@ -10,7 +10,7 @@ namespace Consul.Fast.Daemon.Server.PeerStreams;
 /// Does the leader's work for one peering: dials the peer, and removes the imports once the peering has ended. Each step starts from the
 /// stored record, so the work continues after a failover or a restore.
 /// </summary>
-internal sealed class PeeringWorker(PeerContext context, string id, PeerLink link)
+internal sealed class PeeringWorker(PeerContext context, string id, PeeringLink link)
 {
     private static readonly TimeSpan s_removalBackoff = TimeSpan.FromSeconds(2);
 
@@ -20,7 +20,7 @@ internal sealed class PeeringWorker(PeerContext context, string id, PeerLink lin
         // Imported mesh services have virtual IPs. Enabling them tags local proxies too, so no message of the peer may cause it.
         if (context.Server.Config.Connect.Enabled) await context.VirtualIps.EnableOrWarnAsync();
         var watches = new WatchSet();
-        PeerDialer? dialer = null;
+        PeeringDialer? dialer = null;
         Task closed = Task.CompletedTask;
         while (!leadership.IsCancellationRequested)
         {
@@ -30,7 +30,7 @@ internal sealed class PeeringWorker(PeerContext context, string id, PeerLink lin
             string secret = peering is { IsActive: true, IsDialer: true } ? state.PeeringSecrets(id, watches)?.Active ?? "" : "";
             // A new token starts without the backoff and the errors of the old one.
             if (secret != (dialer?.Secret ?? ""))
-                (dialer, link.Report) = (secret.Length > 0 ? new PeerDialer(context, link, secret) : null, null);
+                (dialer, link.Report) = (secret.Length > 0 ? new PeeringDialer(context, link, secret) : null, null);
             TimeSpan wait = dialer is null ? PeerContext.IdleWait : dialer.NextAttemptAt - context.Now;
             if (HasRemains(state, peering))
             {

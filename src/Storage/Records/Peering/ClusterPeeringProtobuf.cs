@@ -86,7 +86,7 @@ public static class ClusterPeeringProtobuf
 
     private static void WriteTime(ProtobufWriter writer, int number, GoTime? time)
     {
-        if (time is { IsZero: false } given) ProtobufParts.Write(writer, number, given, GoTimeProtobuf.Write);
+        if (time is { IsZero: false } value) ProtobufParts.Write(writer, number, value, GoTimeProtobuf.Write);
     }
 
     private static GoTime? ReadTime(ref ProtobufReader reader) =>

@@ -20,8 +20,8 @@ public sealed record PeeringSecrets
     public string Pending { get; init; } = "";
 
     /// <summary>Compares secrets in constant time. An empty secret matches nothing.</summary>
-    public static bool Matches(string stored, string given) => stored.Length > 0
-        && CryptographicOperations.FixedTimeEquals(MemoryMarshal.AsBytes(stored.AsSpan()), MemoryMarshal.AsBytes(given.AsSpan()));
+    public static bool Matches(string stored, string presented) => stored.Length > 0
+        && CryptographicOperations.FixedTimeEquals(MemoryMarshal.AsBytes(stored.AsSpan()), MemoryMarshal.AsBytes(presented.AsSpan()));
 
     public override string ToString() => $"secrets of peering {PeeringId}";
 }

@@ -35,7 +35,7 @@ internal sealed class StreamSimulation : IDisposable
     /// <summary>The number of commands that both importers have applied.</summary>
     public int Writes => _acceptor.Cluster.Imports.Count + _dialer.Cluster.Imports.Count;
 
-    public void RunWithFaults(int steps)
+    public void RunWithFailures(int steps)
     {
         for (int step = 0; step < steps; step++)
         {

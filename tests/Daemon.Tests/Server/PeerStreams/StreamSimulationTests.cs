@@ -12,7 +12,7 @@ public sealed class StreamSimulationTests
             using var simulation = new StreamSimulation(seed);
             for (int phase = 0; phase < 4; phase++)
             {
-                simulation.RunWithFaults(steps: 200);
+                simulation.RunWithFailures(steps: 200);
                 simulation.Heal();
                 simulation.AssertImportsEqualExports();
             }

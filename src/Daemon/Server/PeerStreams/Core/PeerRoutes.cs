@@ -44,21 +44,21 @@ internal static class PeerRoutes
     /// <summary>A peer rejects a whole list for one invalid address.</summary>
     private static List<string> Limit(IEnumerable<string?> addresses) =>
     [
-        .. addresses.OfType<string>().Where(static address => PeerAddress.Split(address, out _, out _) is null).Distinct()
+        .. addresses.OfType<string>().Where(static address => PeerServerAddress.Split(address, out _, out _) is null).Distinct()
             .Take(ImportDecoder.AddressesMax),
     ];
 
     private static string? GetServerAddress(CheckServiceNode server) =>
         server.Service.Meta is { } meta && meta.TryGetValue(ServerTags.GrpcTlsPortTag, out string text)
         && int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int port)
-            ? PeerAddress.Join(GetHost(server.Node, isWan: true), port) : null;
+            ? PeerServerAddress.Join(GetHost(server.Node, isWan: true), port) : null;
 
     private static string GetAddress(CheckServiceNode gateway, bool isWan)
     {
         NodeService service = gateway.Service;
         ServiceAddress address = isWan && service.TaggedAddresses is { } tagged && tagged.TryGetValue(Wan, out ServiceAddress wan)
             ? wan : new ServiceAddress(service.Address, service.Port);
-        return PeerAddress.Join(
+        return PeerServerAddress.Join(
             address.Address.Length > 0 ? address.Address : GetHost(gateway.Node, isWan), address.Port != 0 ? address.Port : service.Port);
     }
 

@@ -78,7 +78,7 @@ internal static class ImportDecoder
     {
         List<string> addresses = ReadTexts(ref reader, AddressesMax);
         error = addresses.Count is 0 or > AddressesMax ? $"the list must have 1 to {AddressesMax} addresses"
-            : addresses.Select(static address => PeerAddress.Split(address, out _, out _)).OfType<string>().FirstOrDefault();
+            : addresses.Select(static address => PeerServerAddress.Split(address, out _, out _)).OfType<string>().FirstOrDefault();
         return new PeerResource.Addresses(addresses);
     }
 

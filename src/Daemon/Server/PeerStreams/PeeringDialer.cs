@@ -6,7 +6,7 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Server.PeerStreams;
 
 /// <summary>Opens the streams of a dialer with one secret. Not thread safe.</summary>
-internal sealed class PeerDialer(PeerContext context, PeerLink link, string secret)
+internal sealed class PeeringDialer(PeerContext context, PeeringLink link, string secret)
 {
     /// <summary>Clients expect the state <c>ESTABLISHING</c> immediately after they have established a peering.</summary>
     private static readonly TimeSpan s_firstDelay = TimeSpan.FromMilliseconds(250);

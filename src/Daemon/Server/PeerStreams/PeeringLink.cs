@@ -11,7 +11,7 @@ namespace Consul.Fast.Daemon.Server.PeerStreams;
 /// removal. Thread safe.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle, and a stream may outlive the link's owner.")]
-internal sealed class PeerLink(PeerContext context)
+internal sealed class PeeringLink(PeerContext context)
 {
     private static readonly TimeSpan s_importBurst = TimeSpan.FromSeconds(10);
 

@@ -5,7 +5,7 @@ using Consul.Fast.Net.GoCompat;
 namespace Consul.Fast.Daemon.Server.PeerStreams.Wire;
 
 /// <summary>The <c>host:port</c> addresses of a peer's servers or gateways.</summary>
-internal static class PeerAddress
+internal static class PeerServerAddress
 {
     private const int HostLengthMax = 253;
 
