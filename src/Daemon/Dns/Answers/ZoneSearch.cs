@@ -237,7 +237,9 @@ internal sealed class ZoneSearch : IAliases
         RpcResult<string> found = await _catalog.ReadAsync(CatalogMethods.VirtualIpForService, request, lookup);
         if (found.Error is { } error)
             return RpcErrors.IsPermissionDenied(error) || RpcErrors.IsUnknownMethod(error) ? ZoneResult.Unknown : Fail(error, lookup);
-        if (AddressChoice.Parse(found.Value) is not { } address) return ZoneResult.Unknown;
+        // Like Consul, send an empty answer for a peer's service without a virtual IP. A name that may mean a datacenter stays unknown.
+        if (AddressChoice.Parse(found.Value) is not { } address)
+            return name is { Datacenter: "", Peer.Length: > 0 } ? ZoneResult.NoData : ZoneResult.Unknown;
         if (lookup.Type is not (RecordType.A or RecordType.Any)) return ZoneResult.NoData;
         return ZoneResult.Create(new AnswerSection([new AnswerPart(DnsRecords.Address(null, lookup.Settings.NodeTtl, address))]));
     }

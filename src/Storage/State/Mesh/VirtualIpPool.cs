@@ -60,6 +60,15 @@ internal static class VirtualIpPool
         return GetAddress(row);
     }
 
+    /// <summary>Returns the peers whose service of this name has a virtual IP. The local service has the empty peer name.</summary>
+    public static List<string> ListPeers(StateEdit edit, string service)
+    {
+        var peers = new List<string>();
+        foreach (ByteMapEntry<ServiceVirtualIp> entry in edit.Rows(Assigned).WithPrefix(RowKey.GetScope(service)))
+            peers.Add(entry.Value.Service.Peer);
+        return peers;
+    }
+
     /// <summary>Releases a service's virtual IP, and drops its manual IPs.</summary>
     public static void Release(StateEdit catalog, ulong index, string service) =>
         Release(catalog.Local, index, GetKey(service, catalog.PeerName));

@@ -8,8 +8,8 @@ namespace Consul.Fast.Storage.State;
 
 /// <summary>
 /// Decides which services have a virtual IP: the destinations of proxies, Connect-native services, the services that a terminating gateway
-/// names, and the services that have a config entry. The same rules apply in a cluster peer's catalog, which has no config entries. Nothing
-/// happens until <see cref="Enable"/> has been applied.
+/// names, and the services that have a config entry. The same rules apply in a cluster peer's catalog, where a local config entry retains
+/// the address of an import with its name, as in Consul, but assigns none. Nothing happens until <see cref="Enable"/> has been applied.
 /// </summary>
 internal static class VirtualIps
 {
@@ -79,7 +79,10 @@ internal static class VirtualIps
         foreach (string name in NamesIn(after)) VirtualIpPool.Assign(edit, index, name);
         if ((after ?? before) is TerminatingGatewayConfigEntry gateway)
             Retag(edit, index, edit.ServicesByName.WithPrefix(RowKey.GetScope(gateway.Name)));
-        foreach (string name in NamesIn(before).Except(NamesIn(after))) ReleaseIfUnused(edit, index, name);
+        foreach (string name in NamesIn(before).Except(NamesIn(after)))
+        {
+            foreach (string peer in VirtualIpPool.ListPeers(edit, name)) ReleaseIfUnused(edit.OpenCatalog(peer), index, name);
+        }
     }
 
     /// <summary>A service keeps its address while it has any instance, so that the address survives a restart of its only proxy.</summary>
@@ -88,7 +91,7 @@ internal static class VirtualIps
         byte[] scope = RowKey.GetScope(service);
         if (edit.Local.Get(VirtualIpPool.Assigned, VirtualIpPool.GetKey(service, edit.PeerName)) is null) return;
         if (edit.ServicesByName.WithPrefix(scope).MoveNext() || edit.ServicesByConnect.WithPrefix(scope).MoveNext()) return;
-        var entries = new StoredConfigEntries(edit);
+        var entries = new StoredConfigEntries(edit.Local);
         bool isNamed = s_serviceKinds.Any(kind => entries.Find(kind, service) is not null)
             || entries.GetByKind(ConfigEntryKinds.TerminatingGateway).SelectMany(NamesIn).Contains(
                 service, StringComparer.OrdinalIgnoreCase);

@@ -37,8 +37,6 @@ internal sealed partial class ReplicationReplay(VirtualCluster cluster, PeeredSe
         foreach (JsonNode response in local["sent"]!.AsArray().Select(static sent => sent!["message"]!["Response"]!))
             _sent[($"{response["ResourceURL"]}", $"{response["ResourceID"]}")] = response["Resource"]!["Value"]!;
         foreach ((string query, JsonNode? result) in local["reads"]!.AsObject()) _reads[query] = result!;
-        // Consul never releases the virtual IP of a service that it no longer imports.
-        if (step == "the entry is deleted") _reads[$"A web.virtual.{server.Peer}.peer.consul"]["answer"] = new JsonArray();
         await cluster.SettleAsync();
 
         stream.AssertAcknowledged(pushed);
@@ -80,8 +78,7 @@ internal sealed partial class ReplicationReplay(VirtualCluster cluster, PeeredSe
         DnsMessage response = await server.QueryDnsAsync(name, type);
         return new JsonObject
         {
-            // For a service without a virtual IP, Consul sends an empty answer instead of NXDOMAIN.
-            ["rcode"] = response.Code switch { "NOERROR" => 0, "NXDOMAIN" => name.Contains(".virtual.") ? 0 : 3, _ => -1 },
+            ["rcode"] = response.Code switch { "NOERROR" => 0, "NXDOMAIN" => 3, _ => -1 },
             ["answer"] = FormatRecords(response.Answers),
             ["additional"] =
                 FormatRecords(response.Additional.Where(static record => !record.StartsWith(". OPT", StringComparison.Ordinal))),

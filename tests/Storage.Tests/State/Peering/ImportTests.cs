@@ -1,6 +1,7 @@
 using System.Buffers;
 using Consul.Fast.Consensus;
 using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
 using Consul.Fast.Storage.Watches;
@@ -190,6 +191,31 @@ public sealed class ImportTests : IDisposable
         Assert.Equal((_fixture.Index, 0), (East.CheckServiceNodes("web-sidecar-proxy", null).Index, East.Counts().Nodes));
 
         string? GetAddress(string peer) => _fixture.State.GetVirtualIps("web", null, peer).Value?.Automatic;
+    }
+
+    [Fact]
+    public void Local_config_entry_retains_the_virtual_ip_of_a_former_import()
+    {
+        _fixture.Write(new SystemMetadataRequest { Op = SystemMetadataRequest.Upsert, Entry = new(SystemMetadataEntry.VirtualIps, "true") });
+        var entry = new ServiceConfigEntry { Name = "web" };
+        _fixture.Write(new ConfigEntryRequest { Op = ConfigEntryRequest.Upsert, Entry = entry });
+        ImportNative("east", "web");
+        ImportNative("east", "db");
+        ImportNative("west", "web");
+        _fixture.Import("east", static batch => batch.RetainServices([]));
+        Assert.Equal(("240.0.0.2", null), (GetAddress("east", "web"), GetAddress("east", "db")));
+
+        _fixture.Write(new ConfigEntryRequest { Op = ConfigEntryRequest.Delete, Entry = entry });
+        Assert.Equal((null, null, "240.0.0.4"), (GetAddress("", "web"), GetAddress("east", "web"), GetAddress("west", "web")));
+
+        void ImportNative(string peer, string service)
+        {
+            CheckServiceNode instance = Instance("n1", service, service);
+            ServiceConnect native = ServiceConnect.None with { Native = true };
+            _fixture.Import(peer, service, instance with { Service = instance.Service with { Connect = native } });
+        }
+
+        string? GetAddress(string peer, string service) => _fixture.State.GetVirtualIps(service, null, peer).Value?.Automatic;
     }
 
     [Fact]
