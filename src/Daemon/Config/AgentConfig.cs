@@ -93,7 +93,9 @@ internal sealed record AgentConfig
     public bool HasHttpsCertificate => Tls.ForHttps() is { CertFile.Length: > 0 } tls ? tls.KeyFile.Length > 0 : GetsCertificateFromServers;
 
     /// <summary>Whether cluster peers can dial this agent, which then presents a certificate from the mesh CA.</summary>
-    public bool AcceptsPeers => Server.Enabled && Connect is { Enabled: true, PeeringEnabled: true } && Ports.GrpcTls > 0;
+    /// <remarks>The default port yields to the listeners that open later, and without which the agent would not start.</remarks>
+    public bool AcceptsPeers => Server.Enabled && Connect is { Enabled: true, PeeringEnabled: true } && Ports.GrpcTls > 0
+        && !(Ports.GrpcTlsIsDefault && new[] { Ports.Http, Ports.Https, Ports.Dns, Ports.SerfLan, Ports.SerfWan }.Contains(Ports.GrpcTls));
 
     /// <summary>Whether <c>ports.grpc</c> uses the TLS settings of HTTPS, as it did before Consul had <c>ports.grpc_tls</c>.</summary>
     public bool EncryptsGrpcPort =>

@@ -16,6 +16,16 @@ public sealed class ApiVersionTests
         Assert.Equal(-1, new ConfigSetup().Load("-api-version=1.21", "-data-dir=/tmp/consul-fast-none").Config.Ports.GrpcTls);
     }
 
+    [Theory]
+    [InlineData("https = 8501", true)]
+    [InlineData("https = 8503", false)]
+    [InlineData("http = 8503", false)]
+    [InlineData("dns = 8503", false)]
+    [InlineData("serf_lan = 8503", false)]
+    [InlineData("serf_wan = 8503", false)]
+    public void Default_port_for_peers_yields_to_a_configured_port(string ports, bool acceptsPeers) =>
+        Assert.Equal(acceptsPeers, ConfigSetup.Server(Newer, $"ports {{ {ports} }}").Config.AcceptsPeers);
+
     [Fact]
     public void Explicit_settings_take_precedence()
     {
