@@ -5,6 +5,7 @@ using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.Records;
+using Consul.Fast.Storage.State.Downgrade;
 
 namespace Consul.Fast.Daemon.Compatibility;
 
@@ -20,6 +21,9 @@ internal sealed class SnapshotCompatibility
     /// <summary>The warning for a server without <c>peering.enabled</c> if <see cref="UsesPeering"/> is true.</summary>
     public const string PeeringDisabled =
         "the snapshot has peerings, but no services are exchanged with cluster peers until peering.enabled is true";
+
+    /// <summary>The level to which a snapshot is converted if it <see cref="MayOmitPeerings"/>.</summary>
+    public const int LevelWithoutPeerings = ClusterPeering.Level - 1;
 
     private readonly SortedSet<string> _unsupported = new(StringComparer.Ordinal);
     private string? _caProblem;
@@ -47,6 +51,14 @@ internal sealed class SnapshotCompatibility
 
     /// <summary>Whether the snapshot is known to be from Consul 1.11 or later, whose leader turns on virtual IPs.</summary>
     public bool IsFromNewerConsul => _hasVirtualIps && !_isFromConsulFast;
+
+    public static string DescribeOmittedPeerings(string reason) => $"the snapshot is restored without its peerings: {reason}";
+
+    /// <summary>
+    /// Returns whether the snapshot is restored without its peerings if the state level cannot rise for them. Earlier releases restored
+    /// Consul's snapshots that way. A backup of Consul.Fast is restored completely or not at all.
+    /// </summary>
+    public bool MayOmitPeerings(SnapshotLevel content) => !_isFromConsulFast && content.Required == ClusterPeering.Feature;
 
     public void Observe(object record)
     {

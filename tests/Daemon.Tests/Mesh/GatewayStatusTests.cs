@@ -6,11 +6,8 @@ using Consul.Fast.Daemon.Server.Leader;
 using Consul.Fast.Daemon.Tests.Envoy.ApiGateways;
 using Consul.Fast.Daemon.Tests.Server;
 using Consul.Fast.Net.MsgPack;
-using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.Records;
-using Consul.Fast.Storage.Snapshots;
-using Consul.Fast.Storage.State;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Mesh;
@@ -100,7 +97,8 @@ public sealed class GatewayStatusTests : IAsyncLifetime
     {
         var current = _server.FindLevelTags;
         _server.FindLevelTags = id => current(id)! with { Level = supportedLevel };
-        Assert.Equal(200, (await _server.PutAsync("/v1/snapshot", await ReadRecordedEntriesAsync())).Status);
+        byte[] snapshot = await File.ReadAllBytesAsync(Path.Combine(AppContext.BaseDirectory, "Vectors", "newer", "full.snap"));
+        Assert.Equal(200, (await _server.PutAsync("/v1/snapshot", snapshot)).Status);
         Assert.Equal(
             (isRetained ? 3 : 1, isRetained, isRetained),
             (_server.Store.Current.Level, Find("bound-api-gateway", "edge") is not null, Conditions("api-gateway", "edge").Count > 0));
@@ -197,24 +195,6 @@ public sealed class GatewayStatusTests : IAsyncLifetime
         if (entry["Status"]?["Conditions"] is not JsonArray conditions) return entry["Listeners"]!;
         foreach (JsonNode? condition in conditions) Assert.True(condition!.AsObject().Remove("LastTransitionTime"));
         return conditions;
-    }
-
-    /// <summary>Returns a snapshot with only the config entries of Consul's, whose peering would need level 3 in any case.</summary>
-    private static async Task<byte[]> ReadRecordedEntriesAsync()
-    {
-        using ReadSnapshot full = await SavedState.OpenAsync(Newer.NewerRecording.GetPath("full.snap"), Path.GetTempPath());
-        var records = new RecordStream(full.State);
-        using MemoryStream state = new(), archive = new();
-        state.Write(records.ReadObject());
-        while (records.TryReadByte(out byte type))
-        {
-            byte[] record = [type, .. records.ReadObject()];
-            if (type == (byte)CommandType.ConfigEntry) state.Write(record);
-        }
-
-        state.Position = 0;
-        await SnapshotArchive.WriteAsync(archive, full.Meta with { Size = state.Length }, state);
-        return archive.ToArray();
     }
 
     private IReadOnlyList<ConfigEntryRequest> Plan() =>

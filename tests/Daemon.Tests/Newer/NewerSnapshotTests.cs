@@ -5,6 +5,7 @@ using Consul.Fast.Daemon.Tests.Cli;
 using Consul.Fast.Daemon.Tests.Server;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
+using Consul.Fast.Storage.State.Downgrade;
 using static Consul.Fast.Daemon.Tests.Newer.NewerRecording;
 
 namespace Consul.Fast.Daemon.Tests.Newer;
@@ -75,7 +76,16 @@ public sealed class NewerSnapshotTests : IDisposable
         Assert.Contains(CaError, error.Message, StringComparison.Ordinal);
 
         static Task<InitialSnapshot> OpenAsync(string path) =>
-            InitialSnapshot.OpenAsync(path, Path.GetTempPath(), CancellationToken.None);
+            InitialSnapshot.OpenAsync(path, Path.GetTempPath(), maxStateLevel: null, CancellationToken.None);
+    }
+
+    [Fact]
+    public async Task Restore_at_start_omits_the_peerings_that_max_state_level_excludes()
+    {
+        using InitialSnapshot snapshot =
+            await InitialSnapshot.OpenAsync(GetPath("full.snap"), Path.GetTempPath(), maxStateLevel: 1, CancellationToken.None);
+        Assert.Equal((1, false), (snapshot.Content.Level, snapshot.UsesPeering));
+        Assert.Contains("the snapshot is restored without its peerings: max_state_level is 1", snapshot.Warnings);
     }
 
     [Theory]
@@ -97,13 +107,25 @@ public sealed class NewerSnapshotTests : IDisposable
         byte[] snapshot = await File.ReadAllBytesAsync(GetPath("full.snap"));
         var current = server.FindLevelTags;
         server.FindLevelTags = id => current(id)! with { Level = 2 };
-        Assert.Contains("cluster peerings", (await server.PutAsync("/v1/snapshot", snapshot)).Body, StringComparison.Ordinal);
-        Assert.Equal((0, 0), (server.Store.Current.Level, server.Store.Current.PeeringCount));
+        Reply partial = await server.PutAsync("/v1/snapshot", snapshot);
+        Assert.Equal((200, 1, 0), (partial.Status, server.Store.Current.Level, server.Store.Current.PeeringCount));
+        Assert.Contains("restored without its peerings: cluster peerings", partial.Body, StringComparison.Ordinal);
+        Assert.Empty(server.Store.Current.ImportingPeers(null));
         server.FindLevelTags = current;
         Reply response = await server.PutAsync("/v1/snapshot", snapshot);
         Assert.Equal((200, 3, 1), (response.Status, server.Store.Current.Level, server.Store.Current.PeeringCount));
         Assert.Equal(["other"], server.Store.Current.ImportingPeers(null));
         Assert.Equal(!server.Config.Connect.PeeringEnabled, response.Body.Contains(SnapshotCompatibility.PeeringDisabled, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Backup_of_a_Consul_Fast_cluster_never_loses_its_peerings()
+    {
+        var compatibility = new SnapshotCompatibility();
+        var content = new SnapshotLevel(ClusterPeering.Feature, ClusterPeering.Feature, Replicated: default);
+        Assert.True(compatibility.MayOmitPeerings(content));
+        compatibility.Observe(new SystemMetadataEntry(SystemMetadataEntry.ClusterId, "a"));
+        Assert.False(compatibility.MayOmitPeerings(content));
     }
 
     [Fact]

@@ -45,8 +45,9 @@ internal sealed class DeferredBootstrap : IAsyncDisposable
         }
 
         if (path.Length == 0) return new DeferredBootstrap(server, snapshot: null);
-        InitialSnapshot snapshot = await InitialSnapshot.OpenAsync(path, storage.TemporaryDirectory, cancellation);
-        if (server.Config.Server.MaxStateLevel is { } cap && snapshot.Content.Level > cap)
+        int? cap = server.Config.Server.MaxStateLevel;
+        InitialSnapshot snapshot = await InitialSnapshot.OpenAsync(path, storage.TemporaryDirectory, cap, cancellation);
+        if (snapshot.Content.Level > cap)
         {
             snapshot.Dispose();
             throw new ConfigException(

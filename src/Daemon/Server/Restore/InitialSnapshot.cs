@@ -23,18 +23,25 @@ internal sealed class InitialSnapshot : IDisposable
     private readonly WorkQueue _files;
     private readonly ReadSnapshot _read;
 
+    /// <summary>The highest state level whose content is restored.</summary>
+    private readonly int _level = StateFeature.SupportedLevel;
+
     /// <exception cref="InvalidDataException">The state cannot be restored.</exception>
-    private InitialSnapshot(ReadSnapshot read, WorkQueue files)
+    private InitialSnapshot(ReadSnapshot read, WorkQueue files, int? maxStateLevel)
     {
         (_read, _files) = (read, files);
         var compatibility = new SnapshotCompatibility();
-        ScratchState trial = ScratchState.Restore(read.State, compatibility.Observe);
+        _ = ScratchState.Restore(read.State, compatibility.Observe);
         if (compatibility.Error is { } error) throw new InvalidDataException(error);
-        Warnings = [.. trial.Warnings, .. compatibility.Warnings];
-        (UsesMesh, UsesPeering) = (compatibility.UsesMesh, compatibility.UsesPeering);
+        read.State.Position = 0;
+        bool omitsPeerings = maxStateLevel < ClusterPeering.Level && compatibility.MayOmitPeerings(SnapshotLevel.Measure(read.State));
+        if (omitsPeerings) _level = SnapshotCompatibility.LevelWithoutPeerings;
+        (UsesMesh, UsesPeering) = (compatibility.UsesMesh, compatibility.UsesPeering && !omitsPeerings);
         using DowngradedState state = OpenState();
         Checksum = Convert.ToHexStringLower(SHA256.HashData(state), 0, ChecksumBytes);
         Content = state.Level.Highest;
+        Warnings = [.. state.Warnings, .. compatibility.Warnings];
+        if (omitsPeerings) Warnings = [SnapshotCompatibility.DescribeOmittedPeerings($"max_state_level is {maxStateLevel}"), .. Warnings];
     }
 
     /// <summary>Covers the state after conversion, so equal checksums mean equal states, whatever the server versions.</summary>
@@ -57,7 +64,8 @@ internal sealed class InitialSnapshot : IDisposable
 
     /// <summary>Unpacks the file and restores it on trial.</summary>
     /// <exception cref="ConfigException">The file is unreadable or cannot be restored.</exception>
-    public static async Task<InitialSnapshot> OpenAsync(string path, string temporaryDirectory, CancellationToken cancellation)
+    public static async Task<InitialSnapshot> OpenAsync(
+        string path, string temporaryDirectory, int? maxStateLevel, CancellationToken cancellation)
     {
         var files = new WorkQueue("initial-snapshot");
         ReadSnapshot? read = null;
@@ -65,7 +73,7 @@ internal sealed class InitialSnapshot : IDisposable
         {
             await using (FileStream archive = await files.RunAsync(() => File.OpenRead(path)))
                 read = await SnapshotArchive.ReadAsync(archive, temporaryDirectory, cancellation);
-            return await files.RunAsync(() => new InitialSnapshot(read, files));
+            return await files.RunAsync(() => new InitialSnapshot(read, files, maxStateLevel));
         }
         catch (Exception ex) when (ex is IOException or UnauthorizedAccessException or InvalidDataException or SnapshotFileException)
         {
@@ -107,6 +115,6 @@ internal sealed class InitialSnapshot : IDisposable
     private DowngradedState OpenState()
     {
         _read.State.Position = 0;
-        return new DowngradedState(_read.State);
+        return new DowngradedState(_read.State, _level);
     }
 }

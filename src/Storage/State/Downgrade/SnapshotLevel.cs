@@ -9,10 +9,11 @@ namespace Consul.Fast.Storage.State.Downgrade;
 public readonly record struct SnapshotLevel(StateFeature Highest, StateFeature Required, StateFeature Replicated)
 {
     /// <summary>Reads a state stream to its end.</summary>
+    /// <param name="level">Content above this level does not count, as in <see cref="DowngradedState"/>.</param>
     /// <exception cref="InvalidDataException">The stream is damaged; the message says where.</exception>
-    public static SnapshotLevel Measure(Stream state)
+    public static SnapshotLevel Measure(Stream state, int level = StateFeature.SupportedLevel, Action<object>? observer = null)
     {
-        using var converted = new DowngradedState(state);
+        using var converted = new DowngradedState(state, level, observer);
         converted.CopyTo(Stream.Null);
         return converted.Level;
     }

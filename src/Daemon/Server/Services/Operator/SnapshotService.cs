@@ -109,7 +109,8 @@ internal sealed class SnapshotService(
     private async ValueTask<RpcResult<IReadOnlyList<string>>> InstallAsync(ReadSnapshot read, CancellationToken cancellation)
     {
         int levelBefore = levels.Level;
-        RpcResult<int> level = await RequireLevelAsync(read.State);
+        List<string> omissions = [];
+        RpcResult<int> level = await RequireLevelAsync(read.State, omissions);
         if (level.Error is { } rejection) return RpcResult<IReadOnlyList<string>>.Fail(rejection);
         read.State.Position = 0;
         var compatibility = new SnapshotCompatibility();
@@ -143,17 +144,28 @@ internal sealed class SnapshotService(
 
         IReadOnlyList<string> ListWarnings() => compatibility.UsesPeering && !server.Config.Connect.PeeringEnabled
             ? [.. state.Warnings, .. compatibility.Findings, SnapshotCompatibility.PeeringDisabled]
-            : [.. state.Warnings, .. compatibility.Findings];
+            : [.. omissions, .. state.Warnings, .. compatibility.Findings];
     }
 
     /// <summary>Raises the cluster's state level to that of a snapshot's content, as for any other write.</summary>
-    /// <returns>The level to convert the state to, which is lower if the level is not raised for describing fields.</returns>
-    private async ValueTask<RpcResult<int>> RequireLevelAsync(Stream state)
+    /// <param name="omissions">Receives the reason that Consul's peerings are left out.</param>
+    /// <returns>The level to convert the state to, which is lower if the level is not raised for describing fields or peerings.</returns>
+    private async ValueTask<RpcResult<int>> RequireLevelAsync(Stream state, List<string> omissions)
     {
         SnapshotLevel content;
+        int limit = StateFeature.SupportedLevel;
         try
         {
-            content = await _reads.RunAsync(() => SnapshotLevel.Measure(state));
+            var compatibility = new SnapshotCompatibility();
+            content = await _reads.RunAsync(() => SnapshotLevel.Measure(state, limit, compatibility.Observe));
+            if (compatibility.MayOmitPeerings(content)
+                && (await levels.DecideAsync(new LevelRequest(ClusterPeering.Feature))).Error is { } reason)
+            {
+                if (!RpcErrors.IsStateLevel(reason, ClusterPeering.FeatureName)) return RpcResult<int>.Fail(reason);
+                omissions.Add(SnapshotCompatibility.DescribeOmittedPeerings(reason));
+                (limit, state.Position) = (SnapshotCompatibility.LevelWithoutPeerings, 0);
+                content = await _reads.RunAsync(() => SnapshotLevel.Measure(state, limit));
+            }
         }
         catch (Exception ex) when (ex is IOException or InvalidDataException)
         {
@@ -169,6 +181,6 @@ internal sealed class SnapshotService(
             decision = await levels.DecideAsync(new LevelRequest(required, isStoredAsIs ? default : content.Highest));
         string? error = decision.RaiseFor is { } feature ? (await levels.RaiseAsync(feature, RaiseCause.Restore)).Error : decision.Error;
         if (error is not null) return RpcResult<int>.Fail(error);
-        return RpcResult<int>.Ok(isStoredAsIs || content.Highest.Level <= decision.Level ? StateFeature.SupportedLevel : decision.Level);
+        return RpcResult<int>.Ok(isStoredAsIs || content.Highest.Level <= decision.Level ? limit : decision.Level);
     }
 }
