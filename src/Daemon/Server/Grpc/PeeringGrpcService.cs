@@ -94,8 +94,8 @@ internal sealed class PeeringGrpcService(RpcServices services, BlockingQuery que
         where T : QueryRequest
     {
         (request.Token, request.Cancellation) = (GetToken(stream), stream.Aborted);
-        request.RequireConsistent = stream.FindHeader("require-consistent") == "true";
-        request.AllowStale = stream.FindHeader("allow-stale") == "true" && !request.RequireConsistent;
+        request.RequireConsistent = stream.FindHeader(GrpcRouter.ConsistentHeader) == "true";
+        request.AllowStale = stream.FindHeader(GrpcRouter.AllowStaleHeader) == "true" && !request.RequireConsistent;
         if (ulong.TryParse(stream.FindHeader(GrpcRouter.MinIndexHeader), CultureInfo.InvariantCulture, out ulong index))
             request.MinQueryIndex = index;
         if (GoDuration.TryParse(stream.FindHeader(GrpcRouter.MaxWaitHeader), out long wait, out _))

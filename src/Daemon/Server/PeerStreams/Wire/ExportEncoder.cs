@@ -9,8 +9,6 @@ namespace Consul.Fast.Daemon.Server.PeerStreams.Wire;
 /// </summary>
 internal sealed class ExportEncoder
 {
-    /// <summary>The tagged address with a virtual IP, which is meaningful only in the cluster that allocated it.</summary>
-    private const string VirtualTag = "consul-virtual";
 
     private const string CheckName = "overall-check";
 
@@ -97,7 +95,8 @@ internal sealed class ExportEncoder
         for (int i = 0; i < service.TaggedAddresses?.Count; i++)
         {
             (string tag, ServiceAddress address) = service.TaggedAddresses[i];
-            if (tag == VirtualTag) continue;
+            // A virtual IP is meaningful only in the cluster that allocated it.
+            if (tag == VirtualIpTags.Own) continue;
             int pair = writer.Begin(15);
             writer.WriteItem(1, tag);
             ProtobufParts.Write(writer, 2, address, ServiceAddressProtobuf.Write);
