@@ -228,7 +228,6 @@ internal sealed class IntentionEndpoint(RpcServices services, AgentCache cache)
         name.Length == 0 || name.Equals(Intention.DefaultNamespace, StringComparison.OrdinalIgnoreCase)
             ? null : $"Invalid {field}({name}): Namespaces is a Consul Enterprise feature";
 
-    /// <summary>Writes the matches, keyed by the names exactly as the client sent them.</summary>
     private static IReadOnlyList<IReadOnlyList<Intention>?> SelectMatches(IndexedIntentionMatches found, ApiVersion version) =>
         version.MatchesPeerIntentions ? found.Matches ?? [] :
         [
@@ -237,6 +236,7 @@ internal sealed class IntentionEndpoint(RpcServices services, AgentCache cache)
                select local is [] ? null : local,
         ];
 
+    /// <summary>Writes the matches, keyed by the names exactly as the client sent them.</summary>
     private static void WriteMatches(
         Utf8JsonWriter writer, (IReadOnlyList<string> Names, IReadOnlyList<IReadOnlyList<Intention>?> Matches) found)
     {
