@@ -85,6 +85,23 @@ public sealed class ServerSourceTests : IDisposable
         Assert.Contains(_sink.Values, static value => value is IReadOnlyList<IConfigEntry> and []);
     }
 
+    [Fact]
+    public async Task Older_servers_have_no_peers()
+    {
+        const string Unknown = "rpc: can't find method Internal.X";
+        Script(PeeringMethods.TrustBundleRead, RpcResult<PeeringTrustBundle?>.Fail(Unknown));
+        Script(PeeringMethods.TrustBundlesByService, RpcResult<IReadOnlyList<PeeringTrustBundle>>.Fail(Unknown));
+        Script(PeeringMethods.List, RpcResult<IReadOnlyList<ClusterPeering>>.Fail(Unknown));
+        Follow(new TrustBundleQuery("east"));
+        Follow(new ConsumerBundlesQuery("gateway", ServiceKinds.MeshGateway));
+        Follow(new PeeringsQuery());
+
+        await Until.True(() => _sink.Values.Count == 3);
+        Assert.Equal(2, _sink.Values.Count(static value => value is IReadOnlyList<PeeringTrustBundle> and []));
+        Assert.Contains(_sink.Values, static value => value is IReadOnlyList<ClusterPeering> and []);
+        Assert.Empty(_sink.Failures);
+    }
+
     [Theory]
     [InlineData(RpcErrors.TokenNotFound, true)]
     [InlineData(PrimaryRouting.MeshDisabled, true)]
