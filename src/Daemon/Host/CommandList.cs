@@ -75,11 +75,7 @@ internal static class CommandList
         .. Peering(),
         new ReloadCommand(),
         new RttCommand(),
-        Group("services", "Interact with services", "This command has subcommands for interacting with the services of an agent."),
-        new ServicesDeregisterCommand(),
-        new ServicesExportCommand(),
-        new ServicesExportedServicesCommand(),
-        new ServicesRegisterCommand(),
+        .. Services(),
         Group("snapshot", "Saves, restores and inspects snapshots of Consul server state", "Manages server state snapshots."),
         new SnapshotDecodeCommand(),
         new SnapshotInspectCommand(),
@@ -131,6 +127,15 @@ internal static class CommandList
         new PeeringGenerateTokenCommand(),
         new PeeringListCommand(),
         new PeeringReadCommand(),
+    ];
+
+    private static IReadOnlyList<ICommand> Services() =>
+    [
+        Group("services", "Interact with services", "This command has subcommands for interacting with the services of an agent."),
+        new ServicesDeregisterCommand(),
+        new ServicesExportCommand(),
+        new ServicesExportedServicesCommand(),
+        new ServicesRegisterCommand(),
     ];
 
     private static IReadOnlyList<ICommand> Records() =>

@@ -58,8 +58,8 @@ internal sealed class PeeringMonitor(IServerContext server, LeaderGate gate, IPe
             do
             {
                 PeeringHealth[] current = Evaluate();
-                foreach (PeeringHealth gone in reported.ExceptBy(current.Select(static each => each.Id), static each => each.Id))
-                    Record(gone, isKnown: false);
+                foreach (PeeringHealth deleted in reported.ExceptBy(current.Select(static each => each.Id), static each => each.Id))
+                    Record(deleted, isKnown: false);
                 foreach (PeeringHealth peering in current) Record(peering, peering.Established);
                 reported = current;
             }
