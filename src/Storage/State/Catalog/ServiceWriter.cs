@@ -100,7 +100,7 @@ internal static class ServiceWriter
         GatewayServices.RemoveService(edit, index, service.Service);
     }
 
-    public static bool HasInstances(StateEdit edit, string service)
+    private static bool HasInstances(StateEdit edit, string service)
     {
         var scope = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
         scope.AddScope(service);

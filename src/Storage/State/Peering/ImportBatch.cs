@@ -37,14 +37,7 @@ public sealed class ImportBatch
         ArgumentException.ThrowIfNullOrEmpty(peer);
         (_peer, _index) = (peer, state.LastIndex + 1);
         _edit = new StateEdit(state.Tables) { CommandIndex = _index };
-        ServiceCount = state.ImportedFrom(peer).Services(watches: null).Value.Count;
     }
-
-    /// <summary>The number of the peer's instances after this batch.</summary>
-    public int InstanceCount => Catalog.Services.Count;
-
-    /// <summary>The number of the peer's services that have instances after this batch.</summary>
-    public int ServiceCount { get; private set; }
 
     /// <summary>The transactions to apply, in order; none if nothing differs.</summary>
     public IEnumerable<TxnRequest> Requests
@@ -67,26 +60,22 @@ public sealed class ImportBatch
     private StateEdit Catalog => _edit.OpenCatalog(_peer);
 
     /// <summary>Registers the instances that differ, and removes the service's other instances and the nodes that become empty.</summary>
-    /// <param name="maxInstances">The resource is rejected if it raises <see cref="InstanceCount"/> above this number.</param>
     /// <returns>The reason the resource is rejected and left out of the batch, or null.</returns>
-    public string? ReplaceService(string service, IReadOnlyList<CheckServiceNode> instances, int maxInstances = int.MaxValue)
+    public string? ReplaceService(string service, IReadOnlyList<CheckServiceNode> instances)
     {
         ArgumentNullException.ThrowIfNull(instances);
         if (ImportRules.Check(service, instances) is { } invalid) return invalid;
-        int growth = instances.Count - ListInstances(service).Count;
-        if (growth > 0 && growth > maxInstances - InstanceCount)
-            return $"service {GoText.Quote(service)} would raise the number of imported instances above the limit of {maxInstances}";
+
         // Nothing reads the recorded changes of earlier resources.
         _edit.NextBatch();
         StateEdit.Savepoint savepoint = _edit.Save();
-        (int ops, int boundaries, int services) = (_ops.Count, _boundaries.Count, ServiceCount);
+        (int ops, int boundaries) = (_ops.Count, _boundaries.Count);
         foreach (CheckServiceNode instance in instances)
         {
             if (SetInstance(instance) is not { } error) continue;
             _edit.Rollback(savepoint);
             _ops.RemoveRange(ops, _ops.Count - ops);
             _boundaries.RemoveRange(boundaries, _boundaries.Count - boundaries);
-            ServiceCount = services;
             return $"instance {GoText.Quote(instance.Service.Id)} on node {GoText.Quote(instance.Node.Name)}: {error}";
         }
 
@@ -196,17 +185,10 @@ public sealed class ImportBatch
     private string? Apply(TxnOp op)
     {
         StateEdit catalog = Catalog;
-        string? name = op.Service is { Verb: TxnVerbs.Set } set ? set.Service.Service : null;
-        bool isNewService = name is not null && !ServiceWriter.HasInstances(catalog, name);
         int first = catalog.CatalogChanges.Count;
         _results.Clear();
         if (ImportCommands.Apply(_edit, _index, op, _results) is { } error) return error;
-        if (catalog.CatalogChanges.Count == first) return null;
-        _ops.Add(op);
-        if (isNewService) ServiceCount++;
-        ServiceCount -= catalog.CatalogChanges.Skip(first).Select(static change => change.Before).OfType<NodeService>()
-            .Select(static removed => removed.Service).Distinct(StringComparer.OrdinalIgnoreCase)
-            .Count(service => !ServiceWriter.HasInstances(catalog, service));
+        if (catalog.CatalogChanges.Count > first) _ops.Add(op);
         return null;
     }
 

@@ -119,8 +119,7 @@ public sealed class ImportTests : IDisposable
         {
             Assert.Null(batch.ReplaceService("db", [Instance("n3", "db", "db")]));
             Assert.All(cases, each => Assert.Contains(each.Error, batch.ReplaceService("web", [valid, each.Instance]), StringComparison.Ordinal));
-            Assert.Contains("limit of 2", batch.ReplaceService("web", [valid, other], maxInstances: 2), StringComparison.Ordinal);
-            Assert.Null(batch.ReplaceService("db", [Instance("n4", "db", "db")], maxInstances: 0));
+            Assert.Null(batch.ReplaceService("db", [Instance("n4", "db", "db")]));
         });
         Assert.Equal(["n4/db db:80 passing"], East.DescribeInstances());
         Assert.Single(East.Nodes(null).Value);

@@ -27,8 +27,6 @@ internal static class PeeringRows
         fill(batch);
         TxnRequest[] requests = [.. batch.Requests];
         Assert.All(requests, request => Assert.Null(Assert.IsType<TxnResponse>(fixture.Write(request)).Errors));
-        StateCounts counts = fixture.State.ImportedFrom(peer).Counts();
-        Assert.Equal((counts.Services, counts.Instances), (batch.ServiceCount, batch.InstanceCount));
         return requests;
     }
 
