@@ -154,7 +154,7 @@ public sealed class RecordedPeeringTests : IDisposable
         }
 
         string decoded = Encoding.UTF8.GetString(output.WrittenSpan);
-        Assert.Contains($$"""{"PeerID":"{{peering.Id}}","Establishment":"","Active":"\u003Chidden\u003E","Pending":""}""", decoded, StringComparison.Ordinal);
+        Assert.Contains($$"""{"Active":"\u003Chidden\u003E","Establishment":"","PeerID":"{{peering.Id}}","Pending":""}""", decoded, StringComparison.Ordinal);
         Assert.DoesNotContain(StreamSecret, decoded, StringComparison.Ordinal);
     }
 
