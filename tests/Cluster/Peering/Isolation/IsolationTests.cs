@@ -97,7 +97,7 @@ public sealed class IsolationTests
         foreach ((string path, string body, bool mustFail) in RouteClasses.Writes)
         {
             AgentResponse response = await agent.Api.Put(path, body);
-            bool isWrong = response.Status >= 400 != mustFail || response.Text.Contains("\"Found\":true");
+            bool isWrong = (response.Status >= 400) != mustFail || response.Text.Contains("\"Found\":true");
             _violations.AddIf(isWrong, $"{path} {body} returned {response.Status}", response.Text);
         }
     }
