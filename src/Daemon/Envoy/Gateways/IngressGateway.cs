@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Json.Nodes;
 using Consul.Fast.Daemon.Envoy.Common;
 using Consul.Fast.Daemon.Envoy.Snapshot;
+using Consul.Fast.Daemon.Mesh;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.Records;
@@ -21,7 +22,9 @@ internal sealed class IngressGateway(ProxyContext proxy, IngressGatewayConfigEnt
         if (entries is null || links is null) return null;
 
         IngressGatewayConfigEntry entry = entries is [IngressGatewayConfigEntry found] ? found : new();
-        IssuedCert? leaf = snapshot.Get(new LeafQuery(name, string.Join(',', IngressTls.FindDnsNames(entry, snapshot.Agent))));
+        // The CA would reject the whole certificate for one such host, which no client can request anyway.
+        IEnumerable<string> hosts = IngressTls.FindDnsNames(entry, snapshot.Agent).Where(static host => !ReservedNames.ResemblesUri(host));
+        IssuedCert? leaf = snapshot.Get(new LeafQuery(name, string.Join(',', hosts)));
         // Without a chain that is still loading, a reconnecting Envoy would lose the service's listener.
         int loading = links.Select(link => new ChainQuery(link.Service, proxy.Datacenter))
             .Count(chain => snapshot.Get(chain) is null && !snapshot.IsRejected(chain));

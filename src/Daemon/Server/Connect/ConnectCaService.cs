@@ -49,6 +49,7 @@ internal sealed class ConnectCaService(ConnectContext context, BlockingQuery que
         if (id is SpiffeAgent agent) id = agent with { TrustDomain = trustDomain };
         else if (!id.IsOfDomain(trustDomain))
             return RpcResult<IssuedCert>.Fail($"SPIFFE ID in CSR from a different trust domain: {id.Host}, we are {trustDomain}");
+        if (ReservedNames.Check(request.Names) is { } reserved) return RpcResult<IssuedCert>.Fail(reserved);
         ProviderSettings settings = active.Provider.Settings;
         if (!await _limit.TryEnterAsync(settings.SignaturesPerSecond, settings.SignaturesAtOnce))
             return RpcResult<IssuedCert>.Fail(ConnectCaMethods.RateLimited);

@@ -63,6 +63,20 @@ public sealed class CaTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Dns_name_cannot_be_the_identity_of_another_service()
+    {
+        using SigningKey key = SigningKey.Create();
+        string[] names = ["web.example", new SpiffeService(TrustDomain, "dc1", "admin").ToString()];
+        var web = new SpiffeService(TrustDomain, "dc1", "web");
+        Assert.Null(await SignAsync(web, names[..1]));
+        foreach (SpiffeId id in (SpiffeId[])[web, new SpiffeAgent("unknown", "dc1", "n1")])
+            Assert.Contains("could make it pass as another identity", await SignAsync(id, names), StringComparison.Ordinal);
+
+        async Task<string?> SignAsync(SpiffeId id, string[] dnsNames) =>
+            (await _server.Services.CallAsync(ConnectCaMethods.Sign, new() { Csr = SigningRequest.Create(id, key, dnsNames) })).Error;
+    }
+
+    [Fact]
     public async Task Next_leader_reuses_the_stored_ca_state()
     {
         await _ca.StopAsync();
