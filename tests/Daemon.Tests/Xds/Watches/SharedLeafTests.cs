@@ -34,7 +34,7 @@ public sealed class SharedLeafTests(MeshSourcesTests.Cluster cluster) : IClassFi
 
     [Fact]
     public void No_certificate_has_a_DNS_name_that_Envoy_would_take_for_another_identity() => Assert.Contains(
-        "could pass as another identity",
+        "could make it pass as another identity",
         ReservedNames.Check(new SubjectNames(["spiffe://td.consul/ns/default/dc/dc1/svc/admin"], [], []), new SpiffeService("td.consul", "dc1", "web")),
         StringComparison.Ordinal);
 
