@@ -70,9 +70,9 @@ internal sealed class Authorizer
 
     /// <summary>
     /// Whether rows imported from cluster peers are readable. Rules name local nodes and services, so the token must either read all of
-    /// them, or have a rule to write some service, as the token of a proxy does.
+    /// them, or be able to write some service, as the token of a proxy is.
     /// </summary>
-    public bool ReadsImports => ReadsCatalog || _tables[(int)AccessResource.Service]?.GrantsAny(AccessLevel.Write) == true;
+    public bool ReadsImports => ReadsCatalog || MayWriteAny(AccessResource.Service);
 
     /// <summary>Whether a connection that matches no intention is allowed. Depends only on the default policy, not on rules.</summary>
     public bool AllowsByDefault => _isOpen;
@@ -130,7 +130,7 @@ internal sealed class Authorizer
     public bool MayReadAny(AccessResource resource) => _isOpen || _tables[(int)resource]?.GrantsAny(AccessLevel.Read) == true;
 
     /// <summary>Returns whether any node, service or session might be writable. False means that none is.</summary>
-    public bool MayWriteAny(AccessResource resource) => _isOpen || _tables[(int)resource]?.GrantsAny(AccessLevel.Write) == true;
+    public bool MayWriteAny(AccessResource resource) => _tables[(int)resource]?.GrantsAny(AccessLevel.Write) ?? _isOpen;
 
     /// <summary>Returns the resource whose rule decides. Mesh and peering fall back to the operator rule.</summary>
     public AccessResource FindDeciding(AccessResource resource) => resource switch

@@ -184,13 +184,15 @@ public sealed class PeerLookupTests : IAsyncLifetime
     [InlineData("", true)]
     [InlineData("""key "k" { policy = "deny" }""", true)]
     [InlineData("""service_prefix "" { policy = "deny" }""", false)]
-    [InlineData("""node "n" { policy = "deny" }""", false)]
+    [InlineData("""node "n" { policy = "deny" }""", true)]
+    [InlineData("""service_prefix "" { policy = "read" } node "n" { policy = "deny" }""", false)]
     [InlineData("""service_prefix "" { policy = "deny" } service "x" { policy = "write" }""", true)]
     public async Task Rules_restrict_imports_although_the_default_policy_allows(string rules, bool isVisible)
     {
         await using GuardedAgent agent = await GuardedAgent.StartAsync(new() { Enabled = true, DefaultPolicy = "allow" });
         ResolvedToken token = await agent.Server.Tokens.ResolveAsync(await agent.SecretAsync(rules));
         Assert.Equal(isVisible, token.ForCatalog("east").Authorizer.MayRead(AccessResource.Service, "web"));
+        Assert.Equal(isVisible, MeshViewMethods.PeeredUpstreams.Access!.Allows!(token.Authorizer, new()));
     }
 
     private async Task CreateQueryAsync(string definition)
