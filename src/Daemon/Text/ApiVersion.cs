@@ -40,6 +40,9 @@ internal sealed class ApiVersion
     /// <summary>Whether <c>/v1/peerings</c> returns an empty list instead of an error if peering is disabled.</summary>
     public bool ListsNoPeeringsIfDisabled => !_is121;
 
+    /// <summary>Whether an invalid <c>exported-services</c> entry gets a 500 response, and not the 400 of other newer kinds.</summary>
+    public bool ReportsInvalidExportsAs500 => _is121;
+
     /// <summary>Whether intention matches include cluster peers' sources, which an older client would take for local services.</summary>
     public bool MatchesPeerIntentions => _is121;
 

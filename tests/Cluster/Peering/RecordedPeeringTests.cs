@@ -18,10 +18,7 @@ public sealed partial class RecordedPeeringTests
             JsonNode request = JsonNode.Parse(line)!["request"]!, expected = JsonNode.Parse(line)!["response"]!;
             (string method, string path, string body) = ($"{request["method"]}", $"{request["path"]}", $"{request["body"]}");
             AgentResponse response = await server.Api.Send(new HttpMethod(method), path, Encoding.UTF8.GetBytes(body));
-            int status = (int)expected["status"]!;
-            // An invalid entry of a kind that Consul 1.10 lacks gets a 400.
-            if (status == 500 && response.Status == 400 && path == "/v1/config") status = 400;
-            bool isExpected = response.Status == status
+            bool isExpected = response.Status == (int)expected["status"]!
                 && response.Text.Contains(MatchedText().Match($"{expected["body"]}").Value, StringComparison.Ordinal);
             if (!isExpected && !DivergentRequest().IsMatch(path + body))
                 differences.Add($"{method} {path} {body[..Math.Min(body.Length, 120)]}: {response.Status} {response.Text}");
@@ -65,7 +62,8 @@ public sealed partial class RecordedPeeringTests
     });
 
     /// <summary>Matches the parts of Consul's errors that clients depend on.</summary>
-    [GeneratedRegex("(PeerName|PeeringToken) is required|is not a valid peer name|Peering not found|Must specify a name|peering token[^:]*")]
+    [GeneratedRegex("(PeerName|PeeringToken) is required|is not a valid peer name|Peering not found|Must specify a name|peering token[^:]*"
+        + "|peer exported service.*")]
     private static partial Regex MatchedText();
 
     /// <summary>Matches Enterprise fields, and consumers that Consul accepts although they are invalid.</summary>

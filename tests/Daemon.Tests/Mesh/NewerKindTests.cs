@@ -87,17 +87,17 @@ public sealed class NewerKindTests
     {
         await using TestServer server = await TestServer.StartAsync();
         Reply reply = await server.PutAsync("/v1/config", $$"""{"Kind":"{{kind}}","Name":"default",{{fields}}}""");
-        Assert.Equal(kind == "exported-services" ? 500 : 400, reply.Status);
+        Assert.Equal(400, reply.Status);
         Assert.Contains(expected, reply.Body, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Exported_service_cannot_be_redirected_to_another_datacenter()
+    public async Task Exports_restrict_no_resolver_while_peering_is_disabled()
     {
         await using TestServer server = await TestServer.StartAsync();
         await server.PutAsync("/v1/config", """{"Kind":"exported-services","Name":"default","Services":[{"Name":"db","Consumers":[{"Peer":"p"}]}]}""");
         Reply reply = await server.PutAsync("/v1/config", """{"Kind":"service-resolver","Name":"db","Redirect":{"Datacenter":"dc2"}}""");
-        Assert.Equal((500, "peer exported service \"db\" contains cross-datacenter resolver redirect"), (reply.Status, reply.Body));
+        Assert.Equal((200, "true"), (reply.Status, reply.Body));
     }
 
     [Theory]

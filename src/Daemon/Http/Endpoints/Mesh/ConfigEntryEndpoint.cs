@@ -54,8 +54,7 @@ internal sealed class ConfigEntryEndpoint(RpcServices services)
         if (exchange.RejectsNamespace() || RejectsName(exchange, entry.EntryKind, entry.Name)) return;
         if (ConfigEntryKinds.Newer.Contains(entry.EntryKind) && ConfigEntryRules.Check(ConfigEntryRules.Normalize(entry)) is { } invalid)
         {
-            // The exported-services entry has Consul's status, like the other peering requests.
-            if (entry is ExportedServicesConfigEntry) exchange.Error(invalid);
+            if (entry is ExportedServicesConfigEntry && exchange.Options.ApiVersion.ReportsInvalidExportsAs500) exchange.Error(invalid);
             else exchange.BadRequest(invalid);
             return;
         }

@@ -70,8 +70,7 @@ internal sealed class ConfigEntryService(IServerContext server, BlockingQuery qu
         if (!ConfigEntryAuthorization.MayWrite(authorizer, entry)) return Deny(entry);
         if ((SubsetFilters.Check(entry) ?? CheckPermissive(entry)) is { } invalid) return Reject(entry, invalid);
         if (EnvoyEntryRules.Check(entry, Stored(entry)) is { } unusable) return Reject(entry, unusable);
-        if (server.Store.Current.CheckExportedChains(entry.EntryKind, entry.Name, entry) is { } unexportable)
-            return RpcResult<bool>.Fail(unexportable);
+        if (CheckExports(entry, proposed: entry) is { } unexportable) return RpcResult<bool>.Fail(unexportable);
         // An unchanged entry succeeds without a write, even if the caller's CAS index does not match.
         if (Stored(entry) is { } stored && ConfigEntryRules.Same(stored, entry)) return await commands.SkipAsync(attempt, true);
         string op = request.Op == ConfigEntryRequest.UpsertCas ? request.Op : ConfigEntryRequest.Upsert;
@@ -89,12 +88,15 @@ internal sealed class ConfigEntryService(IServerContext server, BlockingQuery qu
         bool isConditional = request.Op == ConfigEntryRequest.DeleteCas;
         if (Stored(entry) is not { } stored || (isConditional && stored.ModifyIndex != entry.ModifyIndex))
             return await commands.SkipAsync(attempt, false);
-        if (server.Store.Current.CheckExportedChains(entry.EntryKind, entry.Name, proposed: null) is { } unexportable)
-            return RpcResult<bool>.Fail(unexportable);
+        if (CheckExports(entry, proposed: null) is { } unexportable) return RpcResult<bool>.Fail(unexportable);
         string op = isConditional ? request.Op : ConfigEntryRequest.Delete;
         if (!isConditional) attempt = attempt.Returning(false);
         return Outcome(entry, await commands.ProposeAsync(request with { Op = op, Entry = entry }, attempt));
     }
+
+    /// <summary>Without peering, the <c>exported-services</c> entry has no effect, and must not block other writes.</summary>
+    private string? CheckExports(IConfigEntry entry, IConfigEntry? proposed) =>
+        server.Config.Connect.PeeringEnabled ? server.Store.Current.CheckExportedChains(entry.EntryKind, entry.Name, proposed) : null;
 
     private ValueTask<RpcResult<IConfigEntry?>> GetAsync(ConfigEntryQuery request) =>
         ConfigEntryKinds.All.Contains(request.Kind)
