@@ -26,10 +26,9 @@ internal static class PeeringRequestProtobuf
     public static void Write(ProtobufWriter writer, PeeringSecretsRequest request)
     {
         writer.WriteText(1, request.PeeringId);
-        int number = (int)request.Step;
-        if (request.Step is PeeringSecretsStep.Generate or PeeringSecretsStep.Exchange)
-            PeeringSecretsProtobuf.WriteSecrets(writer, number, request.EstablishmentSecret, request.StreamSecret);
-        else if (request.Step != PeeringSecretsStep.None) PeeringSecretsProtobuf.WriteSecrets(writer, number, request.StreamSecret);
+        (string, string) secrets = request.Step is PeeringSecretsStep.Generate or PeeringSecretsStep.Exchange
+            ? (request.EstablishmentSecret, request.StreamSecret) : (request.StreamSecret, "");
+        if (request.Step != PeeringSecretsStep.None) ProtobufParts.Write(writer, (int)request.Step, secrets, ProtobufParts.WriteTwoTexts);
     }
 
     public static PeeringWriteRequest ReadWrite(ref ProtobufReader reader)
@@ -73,7 +72,7 @@ internal static class PeeringRequestProtobuf
         {
             if (number == 1) id = reader.ReadText();
             else if (!Enum.IsDefined((PeeringSecretsStep)number)) reader.Skip();
-            else (step, secrets) = ((PeeringSecretsStep)number, PeeringSecretsProtobuf.ReadSecrets(ref reader));
+            else (step, secrets) = ((PeeringSecretsStep)number, ProtobufParts.Read(ref reader, ProtobufParts.ReadTwoTexts));
         }
 
         return step switch
@@ -84,21 +83,7 @@ internal static class PeeringRequestProtobuf
         };
     }
 
-    private static void WriteName(ProtobufWriter writer, string name)
-    {
-        writer.WriteText(1, name);
-        writer.WriteText(2, DefaultPartition);
-    }
+    private static void WriteName(ProtobufWriter writer, string name) => ProtobufParts.WriteTwoTexts(writer, (name, DefaultPartition));
 
-    private static string ReadFirstText(ref ProtobufReader reader)
-    {
-        string text = "";
-        while (reader.ReadTag() is > 0 and var number)
-        {
-            if (number == 1) text = reader.ReadText();
-            else reader.Skip();
-        }
-
-        return text;
-    }
+    private static string ReadFirstText(ref ProtobufReader reader) => ProtobufParts.ReadTwoTexts(ref reader).First;
 }

@@ -76,8 +76,7 @@ internal sealed class GatewayPeerings(ProxyLayoutBuilder layout, ProxyContext pr
 
             // Envoy rejects the listener for a repeated server name.
             if (_dialedServers.Contains(name, StringComparer.OrdinalIgnoreCase)) continue;
-            IReadOnlyList<string>? addresses = peering.ManualServerAddresses is [_, ..] manual ? manual : peering.PeerServerAddresses;
-            GatewayClusters.Add(layout, proxy, name, new PeerServersTarget(new(addresses ?? [])));
+            GatewayClusters.Add(layout, proxy, name, new PeerServersTarget(new(peering.DialedAddresses)));
             _dialedServers.Add(name);
         }
     }

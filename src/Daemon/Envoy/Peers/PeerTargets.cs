@@ -30,8 +30,11 @@ internal sealed record PeerGatewaysTarget(InstancesQuery Instances, bool ViaLoca
 internal sealed record AcceptingServersTarget : GatewayTarget
 {
     public override IEnumerable<LbEndpoint>? Load(IMeshSnapshot snapshot) => snapshot.Get(ServerTarget.QueryServers(snapshot))
-        ?.Select(static server => LbEndpoint.From(server, wan: false) with { Port = FindPort(server.Service) })
-        .Where(static endpoint => endpoint.IsDialable);
+        ?.Select(static server => GetEndpoint(server, wan: false)).Where(static endpoint => endpoint.IsDialable);
+
+    /// <summary>The port is zero if the server has not opened it.</summary>
+    public static LbEndpoint GetEndpoint(CheckServiceNode server, bool wan) =>
+        LbEndpoint.From(server, wan) with { Port = FindPort(server.Service) };
 
     private static int FindPort(NodeService server) =>
         server.Meta is { } meta && meta.TryGetValue("grpc_tls_port", out string text)

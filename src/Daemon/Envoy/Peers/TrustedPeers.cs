@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Consul.Fast.Daemon.Envoy.Common;
 using Consul.Fast.Daemon.Envoy.Snapshot;
+using Consul.Fast.Daemon.Mesh;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 
@@ -26,7 +27,7 @@ internal sealed record TrustedPeers(string LocalDomain, ValueList<TrustedPeer> I
 
     /// <summary>Returns the SNI with which each peer connects to a local service.</summary>
     public IEnumerable<string> GetServerNames(string service) =>
-        Items.Select(peer => $"{service}.default.default.{peer.Name}.external.{LocalDomain}");
+        Items.Select(peer => PeeringNames.ExportedSni(service, peer.Name, LocalDomain));
 }
 
 /// <summary>

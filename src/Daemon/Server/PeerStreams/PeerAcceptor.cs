@@ -38,7 +38,7 @@ internal sealed class PeerAcceptor : IPeerListener
         (_context, _streams, _certificate, _services, Methods) = (context, streams, certificate, services, methods);
         _namePrefix = PeeringNames.ServerName(context.Server.Datacenter, trustDomain: "");
         methods.Otherwise = new GrpcStatus(GrpcCode.PermissionDenied, "invalid permissions to the specified endpoint");
-        methods.Add<(string, string)>(PeerMessageCodec.ExchangeSecretPath, PeerMessageCodec.ReadTexts, ExchangeSecretAsync);
+        methods.Add<(string, string)>(PeerMessageCodec.ExchangeSecretPath, ProtobufParts.ReadTwoTexts, ExchangeSecretAsync);
         methods.AddBidirectional(PeerMessageCodec.StreamPath, StreamAsync);
     }
 
@@ -54,7 +54,7 @@ internal sealed class PeerAcceptor : IPeerListener
     {
         var exchange = new SecretExchangeRequest { PeeringId = request.PeeringId, EstablishmentSecret = request.Secret };
         RpcResult<string> secret = await _services.CallAsync(PeerStreamMethods.ExchangeSecret, exchange);
-        if (secret.Error is not { } error) return await GrpcRouter.ReplyAsync(stream, (secret.Value, ""), PeerMessageCodec.WriteTexts);
+        if (secret.Error is not { } error) return await GrpcRouter.ReplyAsync(stream, (secret.Value, ""), ProtobufParts.WriteTwoTexts);
         if (PeerStreamMethods.IsInvalidSecret(error)) return new(GrpcCode.PermissionDenied, PeeringErrors.InvalidEstablishmentSecret);
         // The error may name internal addresses, and the caller has not been authenticated.
         PeerStreamLog.ExchangeFailed(_context.Logger, error);

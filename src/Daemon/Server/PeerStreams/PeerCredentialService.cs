@@ -7,6 +7,7 @@ using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Server.Connect;
 using Consul.Fast.Daemon.Server.PeerStreams.Core;
+using Consul.Fast.Daemon.Server.Services;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
@@ -42,7 +43,7 @@ internal sealed class PeerCredentialService(PeerContext context, ConnectCaServic
             return RpcResult<string>.Fail(PeeringErrors.InvalidEstablishmentSecret);
         }
 
-        string pending = new Guid(RandomNumberGenerator.GetBytes(16)).ToString();
+        string pending = PeeringTokenText.CreateSecret();
         string? error = await context.ApplyAsync(PeeringSecretsRequest.Exchange(secrets.PeeringId, request.EstablishmentSecret, pending));
         return error is null ? RpcResult<string>.Ok(pending) : RpcResult<string>.Fail(error);
     }

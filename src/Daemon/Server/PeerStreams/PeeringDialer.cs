@@ -25,7 +25,7 @@ internal sealed class PeeringDialer(PeerContext context, PeeringLink link, strin
     /// <summary>Dials the next address, and runs the stream until it ends.</summary>
     public async Task AttemptAsync(ClusterPeering peering, CancellationToken leadership)
     {
-        string address = _plan.Next(PeerRoutes.FindLocalGateways(context.State), PeerRoutes.GetPeerAddresses(peering));
+        string address = _plan.Next(PeerRoutes.FindLocalGateways(context.State), peering.DialedAddresses);
         (PeerCall? call, string? error) = await PeerCall.DialAsync(context, peering, address, PeerMessageCodec.StreamPath, leadership);
         if (call is not null) await StreamAsync(peering, call, address, leadership);
         else if (!leadership.IsCancellationRequested) Record(peering, new Failure(DialOutcome.Unreachable, error!));

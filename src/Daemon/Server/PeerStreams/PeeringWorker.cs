@@ -32,7 +32,7 @@ internal sealed class PeeringWorker(PeerContext context, string id, PeeringLink 
             if (secret != (dialer?.Secret ?? ""))
                 (dialer, link.Report) = (secret.Length > 0 ? new PeeringDialer(context, link, secret) : null, null);
             TimeSpan wait = dialer is null ? PeerContext.IdleWait : dialer.NextAttemptAt - context.Now;
-            if (HasRemains(state, peering))
+            if (state.AwaitsPeeringCleanup(peering.Name, watches: null))
             {
                 await RemoveAsync(leadership);
             }
@@ -50,10 +50,6 @@ internal sealed class PeeringWorker(PeerContext context, string id, PeeringLink 
 
         await closed;
     }
-
-    private static bool HasRemains(ClusterState state, ClusterPeering peering) => peering.State == PeeringState.Deleting
-        || (!peering.IsActive && (state.TrustBundle(peering.Name, watches: null).Value is not null
-            || state.ImportingPeers(watches: null).Contains(peering.Name, StringComparer.OrdinalIgnoreCase)));
 
     /// <summary>Waits for the stream to end. A terminated peering that has got a new token in the meantime keeps its imports.</summary>
     private async Task RemoveAsync(CancellationToken leadership)

@@ -27,8 +27,8 @@ internal sealed class SecretExchanger(PeerContext context)
     /// <inheritdoc cref="Services.IPeeringStreams.ExchangeSecretAsync"/>
     public async ValueTask<RpcResult<string>> ExchangeAsync(ClusterPeering dialer, string establishmentSecret, CancellationToken leadership)
     {
-        string[] addresses = [.. PeerRoutes.FindLocalGateways(context.State), .. PeerRoutes.GetPeerAddresses(dialer)];
-        byte[] request = GrpcFrame.Encode(new ProtobufWriter(), (dialer.PeerId, establishmentSecret), PeerMessageCodec.WriteTexts);
+        string[] addresses = [.. PeerRoutes.FindLocalGateways(context.State), .. dialer.DialedAddresses];
+        byte[] request = GrpcFrame.Encode(new ProtobufWriter(), (dialer.PeerId, establishmentSecret), ProtobufParts.WriteTwoTexts);
         using var timeout = new TimeoutSource(s_timeout, context.Time, leadership);
         TimeSpan retryEnd = context.Now + s_retryTime;
         var errors = new List<string>();
@@ -48,7 +48,7 @@ internal sealed class SecretExchanger(PeerContext context)
     private static string? ReadSecret(byte[] reply)
     {
         var reader = new ProtobufReader(reply);
-        (string secret, _) = PeerMessageCodec.ReadTexts(ref reader);
+        (string secret, _) = ProtobufParts.ReadTwoTexts(ref reader);
         return reader.Failed || secret.Length == 0 ? null : secret;
     }
 

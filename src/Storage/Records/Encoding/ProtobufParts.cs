@@ -124,6 +124,26 @@ public static class ProtobufParts
         return values;
     }
 
+    /// <summary>Writes a message that has one or two strings as its fields 1 and 2.</summary>
+    public static void WriteTwoTexts(ProtobufWriter writer, (string First, string Second) texts)
+    {
+        writer.WriteText(1, texts.First);
+        writer.WriteText(2, texts.Second);
+    }
+
+    public static (string First, string Second) ReadTwoTexts(ref ProtobufReader reader)
+    {
+        string first = "", second = "";
+        while (reader.ReadTag() is > 0 and var number)
+        {
+            if (number == 1) first = reader.ReadText();
+            else if (number == 2) second = reader.ReadText();
+            else reader.Skip();
+        }
+
+        return (first, second);
+    }
+
     public static void WriteRaftIndex(ProtobufWriter writer, int number, ulong createIndex, ulong modifyIndex)
     {
         int start = writer.Begin(number);

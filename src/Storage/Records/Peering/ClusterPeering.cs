@@ -56,6 +56,9 @@ public sealed record ClusterPeering
     /// <summary>Whether this cluster opens the stream.</summary>
     public bool IsDialer => PeerServerAddresses is { Count: > 0 };
 
+    /// <summary>The peer's addresses that a dialer connects to.</summary>
+    public IReadOnlyList<string> DialedAddresses => ManualServerAddresses is { Count: > 0 } manual ? manual : PeerServerAddresses ?? [];
+
     /// <summary>Whether the peering is neither being deleted nor terminated. Says nothing about its stream.</summary>
     public bool IsActive => State is not (PeeringState.Deleting or PeeringState.Terminated);
 

@@ -32,8 +32,9 @@ internal static class PeeringSecretsProtobuf
     public static void Write(ProtobufWriter writer, PeeringSecrets value)
     {
         writer.WriteText(1, value.PeeringId);
-        if (value.Establishment.Length > 0) WriteSecrets(writer, 2, value.Establishment);
-        if (value.Active.Length > 0 || value.Pending.Length > 0) WriteSecrets(writer, 3, value.Active, value.Pending);
+        if (value.Establishment.Length > 0) ProtobufParts.Write(writer, 2, (value.Establishment, ""), ProtobufParts.WriteTwoTexts);
+        if (value.Active.Length > 0 || value.Pending.Length > 0)
+            ProtobufParts.Write(writer, 3, (value.Active, value.Pending), ProtobufParts.WriteTwoTexts);
     }
 
     public static PeeringSecrets Read(ref ProtobufReader reader)
@@ -42,35 +43,11 @@ internal static class PeeringSecretsProtobuf
         while (reader.ReadTag() is > 0 and var number)
         {
             if (number == 1) id = reader.ReadText();
-            else if (number == 2) (establishment, _) = ReadSecrets(ref reader);
-            else if (number == 3) (active, pending) = ReadSecrets(ref reader);
+            else if (number == 2) (establishment, _) = ProtobufParts.Read(ref reader, ProtobufParts.ReadTwoTexts);
+            else if (number == 3) (active, pending) = ProtobufParts.Read(ref reader, ProtobufParts.ReadTwoTexts);
             else reader.Skip();
         }
 
         return new PeeringSecrets { PeeringId = id, Establishment = establishment, Active = active, Pending = pending };
-    }
-
-    /// <summary>Writes a nested message that has one or two secrets as its fields 1 and 2.</summary>
-    public static void WriteSecrets(ProtobufWriter writer, int number, string first, string second = "")
-    {
-        int start = writer.Begin(number);
-        writer.WriteText(1, first);
-        writer.WriteText(2, second);
-        writer.End(start);
-    }
-
-    public static (string First, string Second) ReadSecrets(ref ProtobufReader reader)
-    {
-        string first = "", second = "";
-        int outer = reader.Enter();
-        while (reader.ReadTag() is > 0 and var number)
-        {
-            if (number == 1) first = reader.ReadText();
-            else if (number == 2) second = reader.ReadText();
-            else reader.Skip();
-        }
-
-        reader.Leave(outer);
-        return (first, second);
     }
 }

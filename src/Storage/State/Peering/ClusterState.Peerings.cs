@@ -25,6 +25,11 @@ public sealed partial class ClusterState
     public QueryResult<IReadOnlyList<ClusterPeering>> Peerings(WatchSet? watches) =>
         new(IndexOf(IndexNames.Peerings), Rows(PeeringTables.ByName, [], watches));
 
+    /// <summary>Returns whether the leader has yet to remove a deleted peering, or the imports or bundle of a terminated one.</summary>
+    public bool AwaitsPeeringCleanup(string name, WatchSet? watches) => Peering(name, watches).Value is { IsActive: false } ended
+        && (ended.State == PeeringState.Deleting || TrustBundle(name, watches).Value is not null
+            || ImportingPeers(watches).Contains(name, StringComparer.OrdinalIgnoreCase));
+
     /// <param name="id">The local ID of the peering.</param>
     public PeeringSecrets? PeeringSecrets(string id, WatchSet? watches) => Row(PeeringTables.Secrets, RowKey.FromName(id), watches);
 

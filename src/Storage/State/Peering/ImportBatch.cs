@@ -14,9 +14,6 @@ namespace Consul.Fast.Storage.State;
 /// </summary>
 public sealed class ImportBatch
 {
-    /// <summary>The suffix of the service under which a peer exports the mesh gateways that lead to another service.</summary>
-    public const string SidecarSuffix = "-sidecar-proxy";
-
     /// <summary>A transaction ends with the instance that takes it beyond this size.</summary>
     private const int RequestBytes = 256 * 1024;
 
@@ -87,7 +84,7 @@ public sealed class ImportBatch
     public void RetainServices(IEnumerable<string> names)
     {
         var listed = new HashSet<string>(
-            names.SelectMany(static name => new[] { name, name + SidecarSuffix }), StringComparer.OrdinalIgnoreCase);
+            names.SelectMany(static name => new[] { name, ExportedSidecars.GetName(name) }), StringComparer.OrdinalIgnoreCase);
         var unlisted = new List<string>();
         foreach (ByteMapEntry<NodeService> row in Catalog.ServicesByName.WithPrefix([]))
         {

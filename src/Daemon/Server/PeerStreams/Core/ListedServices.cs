@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Server.PeerStreams.Wire;
+using Consul.Fast.Storage.State;
 
 namespace Consul.Fast.Daemon.Server.PeerStreams.Core;
 
@@ -9,5 +10,5 @@ internal sealed class ListedServices(IReadOnlyList<string> names)
 
     /// <summary>Returns whether a resource is a service that the list removes.</summary>
     public bool Removes(PeerResourceKey key) => key.Type == PeerResourceType.Service && !_names.Contains(key.Service)
-        && !(PeerResourceKey.FindDestination(key.Service) is { } destination && _names.Contains(destination));
+        && !(ExportedSidecars.FindDestination(key.Service) is { } destination && _names.Contains(destination));
 }

@@ -69,7 +69,7 @@ internal sealed class PeerExporter(PeerSessionOptions options, PeerOutbox outbox
         foreach (string key in wasListed.Keys.Where(key => !_listed.ContainsKey(key)))
         {
             Withdraw(key);
-            Withdraw(key + ImportBatch.SidecarSuffix);
+            Withdraw(ExportedSidecars.GetName(key));
         }
 
         foreach ((string key, string name) in _listed)
@@ -78,7 +78,7 @@ internal sealed class PeerExporter(PeerSessionOptions options, PeerOutbox outbox
             if (isNew) OfferService(state, name, encoder);
             // An empty sidecar service removes the one that the peer may still have from an earlier stream.
             if (isNew || isInMesh != wasInMesh.Contains(key) || (isInMesh && sidecarsDiffer))
-                OfferService(state, name + ImportBatch.SidecarSuffix, encoder);
+                OfferService(state, ExportedSidecars.GetName(name), encoder);
         }
     }
 
@@ -106,7 +106,7 @@ internal sealed class PeerExporter(PeerSessionOptions options, PeerOutbox outbox
     /// <summary>A name that ends in <c>-sidecar-proxy</c> never exports the catalog's instances of that name.</summary>
     private void OfferService(ClusterState state, string name, ExportEncoder encoder)
     {
-        IEnumerable<CheckServiceNode> instances = PeerResourceKey.FindDestination(name)?.ToLowerInvariant() switch
+        IEnumerable<CheckServiceNode> instances = ExportedSidecars.FindDestination(name)?.ToLowerInvariant() switch
         {
             null => state.CheckServiceNodes(name, watches: null).Value.Where(static instance => instance.Service.Kind.Length == 0),
             var key when _inMesh.Contains(key) => SyntheticSidecars.Create(state, _listed[key], _gateways, _trustDomain, options),
@@ -119,7 +119,7 @@ internal sealed class PeerExporter(PeerSessionOptions options, PeerOutbox outbox
     private void Withdraw(string key)
     {
         if (_listed.ContainsKey(key)) outbox.Offer(PeerResourceKey.ForService(key), key, []);
-        else if (PeerResourceKey.FindDestination(key) is not { } destination || !_listed.ContainsKey(destination))
+        else if (ExportedSidecars.FindDestination(key) is not { } destination || !_listed.ContainsKey(destination))
             outbox.Withdraw(PeerResourceKey.ForService(key));
     }
 }

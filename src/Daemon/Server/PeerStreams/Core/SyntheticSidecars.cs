@@ -15,7 +15,7 @@ internal static class SyntheticSidecars
     {
         if (gateways.Count == 0) return [];
         ServiceConnect connect = ServiceConnect.None with { PeerMeta = CreateMeta(state, service, trustDomain, options) };
-        string name = service + ImportBatch.SidecarSuffix;
+        string name = ExportedSidecars.GetName(service);
         return gateways.Select((gateway, number) => gateway with
         {
             Service = new NodeService
@@ -47,7 +47,7 @@ internal static class SyntheticSidecars
         SpiffeId[] identities = [new SpiffeService(trustDomain, datacenter, service), new SpiffeMeshGateway(trustDomain, datacenter)];
         return new PeeringServiceMeta
         {
-            Sni = [$"{service}.default.default.{options.Peering.Name}.external.{trustDomain}"],
+            Sni = [PeeringNames.ExportedSni(service, options.Peering.Name, trustDomain)],
             SpiffeId = [.. identities.Union(targets).Select(static id => id.ToString())],
             Protocol = protocol,
         };

@@ -9,7 +9,6 @@ namespace Consul.Fast.Daemon.Server.PeerStreams.Wire;
 /// </summary>
 internal sealed class ExportEncoder
 {
-
     private const string CheckName = "overall-check";
 
     private readonly ProtobufWriter _writer = new();
@@ -110,7 +109,7 @@ internal sealed class ExportEncoder
 
     private static void WriteSidecarFields(ProtobufWriter writer, ServiceProxy proxy, PeeringServiceMeta meta)
     {
-        ProtobufParts.Write(writer, 11, (proxy.DestinationServiceName, proxy.DestinationServiceId), PeerMessageCodec.WriteTexts);
+        ProtobufParts.Write(writer, 11, (proxy.DestinationServiceName, proxy.DestinationServiceId), ProtobufParts.WriteTwoTexts);
         int connect = writer.Begin(12);
         ProtobufParts.Write(writer, 4, meta, PeeringServiceMetaProtobuf.Write);
         writer.End(connect);

@@ -2,6 +2,7 @@ using System.Buffers;
 using Consul.Fast.Daemon.Mesh;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
+using Consul.Fast.Storage.State;
 
 namespace Consul.Fast.Daemon.Server.PeerStreams.Wire;
 
@@ -32,7 +33,7 @@ internal static class ImportedInstances
             return "it needs a node name, a service ID and a service name";
         if (instance.Checks?.Count > ChecksMax) return $"it has more than {ChecksMax} checks";
         if (row.Kind.Length == 0) return null;
-        string? destination = PeerResourceKey.FindDestination(service);
+        string? destination = ExportedSidecars.FindDestination(service);
         if (row.Kind != ServiceKinds.ConnectProxy || destination is null) return $"the kind {GoText.Quote(row.Kind)} cannot be imported";
         if (!destination.Equals(row.Proxy.DestinationServiceName, StringComparison.OrdinalIgnoreCase))
             return $"its destination is {GoText.Quote(row.Proxy.DestinationServiceName)}, not {GoText.Quote(destination)}";
@@ -70,7 +71,7 @@ internal static class ImportedInstances
             Node = instance.Node.Name,
             CheckId = check.CheckId,
             Name = check.Name,
-            Status = check.Status is CheckStatus.Passing or CheckStatus.Warning ? check.Status : CheckStatus.Critical,
+            Status = check.Status,
             ServiceId = row.Id,
             ServiceName = row.Service,
         })]);

@@ -68,35 +68,15 @@ internal static class PeerMessageCodec
         return ReadResponse(ref reader);
     }
 
-    /// <summary>Writes a message with one or two strings, as the request and the reply of <c>ExchangeSecret</c> are.</summary>
-    public static void WriteTexts(ProtobufWriter writer, (string First, string Second) texts)
-    {
-        writer.WriteText(1, texts.First);
-        writer.WriteText(2, texts.Second);
-    }
-
-    public static (string First, string Second) ReadTexts(ref ProtobufReader reader)
-    {
-        string first = "", second = "";
-        while (reader.ReadTag() is > 0 and var number)
-        {
-            if (number == 1) first = reader.ReadText();
-            else if (number == 2) second = reader.ReadText();
-            else reader.Skip();
-        }
-
-        return (first, second);
-    }
-
     private static void WriteOpen(ProtobufWriter writer, PeerMessage.Open open)
     {
-        WriteTexts(writer, (open.PeerId, open.Secret));
+        ProtobufParts.WriteTwoTexts(writer, (open.PeerId, open.Secret));
         ProtobufParts.Write(writer, 3, open.Remote, PeeringRemoteProtobuf.Write);
     }
 
     private static void WriteRequest(ProtobufWriter writer, PeerMessage.Request request)
     {
-        WriteTexts(writer, (request.PeerId, request.Nonce));
+        ProtobufParts.WriteTwoTexts(writer, (request.PeerId, request.Nonce));
         writer.WriteText(3, request.Url);
         if (request.Error is not { } error) return;
         int start = writer.Begin(5);
@@ -107,7 +87,7 @@ internal static class PeerMessageCodec
 
     private static void WriteResponse(ProtobufWriter writer, PeerMessage.Response response)
     {
-        WriteTexts(writer, (response.Nonce, response.Url));
+        ProtobufParts.WriteTwoTexts(writer, (response.Nonce, response.Url));
         writer.WriteText(3, response.Id);
         if (response.TypeUrl is { } type)
         {

@@ -1,6 +1,5 @@
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
-using Consul.Fast.Storage.State;
 
 namespace Consul.Fast.Daemon.Server.PeerStreams.Wire;
 
@@ -48,10 +47,6 @@ internal readonly record struct PeerResourceKey(PeerResourceType Type, string Se
         PeerResourceType.Addresses => AddressesUrl,
         _ => throw new ArgumentOutOfRangeException(nameof(type)),
     };
-
-    /// <summary>Returns the service that a <c>-sidecar-proxy</c> name stands for; null for other names.</summary>
-    public static string? FindDestination(string name) =>
-        name.EndsWith(ImportBatch.SidecarSuffix, StringComparison.OrdinalIgnoreCase) ? name[..^ImportBatch.SidecarSuffix.Length] : null;
 
     /// <summary>Names the resource in messages.</summary>
     public override string ToString() => Type switch

@@ -9,9 +9,6 @@ internal static class PeerServerAddress
 {
     private const int HostLengthMax = 253;
 
-    public static string Join(string host, long port) => host.Contains(':', StringComparison.Ordinal)
-        ? string.Create(CultureInfo.InvariantCulture, $"[{host}]:{port}") : string.Create(CultureInfo.InvariantCulture, $"{host}:{port}");
-
     /// <returns>An error, or null if the address is valid.</returns>
     public static string? Split(string address, out string host, out ushort port)
     {

@@ -155,12 +155,12 @@ internal sealed class MeshViewService(IServerContext server, BlockingQuery queri
     /// <summary>A peer represents each of its mesh services by a sidecar proxy, whose instances are its mesh gateways.</summary>
     private static QueryResult<IReadOnlyList<PeeredServiceName>> FindMeshImports(ClusterState imports, WatchSet? watches)
     {
-        const string ProxySuffix = ImportBatch.SidecarSuffix;
         (ulong index, IReadOnlyList<ServiceTags> services) = imports.Services(watches);
         IEnumerable<PeeredServiceName> names =
             from service in services
-            where service.Service.Length > ProxySuffix.Length && service.Service.EndsWith(ProxySuffix, StringComparison.Ordinal)
-            select new PeeredServiceName(new ServiceName(service.Service[..^ProxySuffix.Length]), imports.PeerName);
+            let destination = ExportedSidecars.FindDestination(service.Service)
+            where !string.IsNullOrEmpty(destination)
+            select new PeeredServiceName(new ServiceName(destination), imports.PeerName);
         return new(index, [.. names]);
     }
 

@@ -142,9 +142,12 @@ internal sealed class SnapshotService(
         return RpcResult<IReadOnlyList<string>>.Ok(
             levels.Level > levelBefore ? [.. ListWarnings(), StateFeature.DescribeRaise(levels.Level)] : ListWarnings());
 
-        IReadOnlyList<string> ListWarnings() => compatibility.UsesPeering && !server.Config.Connect.PeeringEnabled
-            ? [.. state.Warnings, .. compatibility.Findings, SnapshotCompatibility.PeeringDisabled]
-            : [.. omissions, .. state.Warnings, .. compatibility.Findings];
+        IReadOnlyList<string> ListWarnings()
+        {
+            List<string> warnings = [.. omissions, .. state.Warnings, .. compatibility.Findings];
+            if (compatibility.UsesPeering && !server.Config.Connect.PeeringEnabled) warnings.Add(SnapshotCompatibility.PeeringDisabled);
+            return warnings;
+        }
     }
 
     /// <summary>Raises the cluster's state level to that of a snapshot's content, as for any other write.</summary>

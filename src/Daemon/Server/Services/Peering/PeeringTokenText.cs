@@ -1,8 +1,8 @@
-using System.Globalization;
+using System.Security.Cryptography;
 using System.Text.Json;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Mesh;
-using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Daemon.Server.PeerStreams.Wire;
 using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Server.Services;
@@ -12,6 +12,9 @@ internal static class PeeringTokenText
 {
     /// <summary>A token comes from another organization, and its content is stored. A real one has a few kilobytes.</summary>
     private const int MaxLength = 256 * 1024;
+
+    /// <summary>Creates a secret for a token or a stream, in the form of a UUID.</summary>
+    public static string CreateSecret() => new Guid(RandomNumberGenerator.GetBytes(16)).ToString();
 
     public static string Encode(PeeringToken token) => Convert.ToBase64String(
         JsonBytes.Encode(writer => RecordJson.Write(writer, token), new() { Encoder = GoJsonEncoder.Instance }));
@@ -29,7 +32,7 @@ internal static class PeeringTokenText
 
     /// <summary>Returns the error for the first address that is not a host with a port, or null.</summary>
     public static string? CheckAddresses(IReadOnlyList<string>? addresses) =>
-        addresses?.FirstOrDefault(static address => !IsAddress(address)) is { } invalid
+        addresses?.FirstOrDefault(static address => PeerServerAddress.Split(address, out _, out _) is not null) is { } invalid
             ? $"{invalid} is not a valid peering server address" : null;
 
     private static string? Check(PeeringToken token) => token switch
@@ -55,8 +58,4 @@ internal static class PeeringTokenText
             return $"peering token invalid CA: {ex.Message}";
         }
     }
-
-    private static bool IsAddress(string address) => HostPort.Divide(address, out string host, out string port) is null
-        && host.Length > 0 && !host.Any(static c => char.IsWhiteSpace(c) || char.IsControl(c))
-        && ushort.TryParse(port, NumberStyles.None, CultureInfo.InvariantCulture, out ushort number) && number > 0;
 }

@@ -60,7 +60,7 @@ internal sealed class PeeringWriteService(IServerContext server, LeaderGate gate
             ServerAddresses = addresses.Value,
             ServerName = serverName,
             PeerId = peering.Id,
-            EstablishmentSecret = CreateUuid(),
+            EstablishmentSecret = PeeringTokenText.CreateSecret(),
             Remote = new PeeringTokenRemote("", server.Datacenter, server.Config.Node.Locality),
         };
         error = await WriteAsync(peering, PeeringSecretsRequest.Generate(peering.Id, token.EstablishmentSecret));
@@ -135,17 +135,13 @@ internal sealed class PeeringWriteService(IServerContext server, LeaderGate gate
         {
             var watches = new WatchSet();
             ClusterState state = server.Store.Current;
-            if (!AwaitsCleanup(state, name, watches)) return null;
+            if (!state.AwaitsPeeringCleanup(name, watches)) return null;
             TimeSpan left = s_cleanupTimeout - server.Time.GetElapsedTime(start);
             if (left <= TimeSpan.Zero)
                 return $"{PeeringErrors.MarkedForDeletion}: the imports of {GoText.Quote(name)} are still being removed; try again";
             await server.Store.Watches.WaitAsync(watches, state.Version, left, CancellationToken.None);
         }
     }
-
-    private static bool AwaitsCleanup(ClusterState state, string name, WatchSet watches) =>
-        state.Peering(name, watches).Value is { IsActive: false } ended && (ended.State == PeeringState.Deleting
-            || state.TrustBundle(name, watches).Value is not null || state.ImportingPeers(watches).Contains(ended.Name));
 
     private async ValueTask<string?> WriteAsync(ClusterPeering peering, PeeringSecretsRequest? secrets) =>
         ProposalError.Describe(await commands.ProposeAsync(new PeeringWriteRequest(peering, secrets)));
