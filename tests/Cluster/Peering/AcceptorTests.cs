@@ -258,8 +258,8 @@ public sealed class AcceptorTests
 
         ScriptedStream stream = await ConnectAsync(cluster, dialer, At(leader), secret);
         ScriptedStream second = await dialer.OpenAsync(At(leader), secret);
-        await cluster.SettleAsync();
-        Assert.Matches("^[1-9][0-9]?: ", second.Status);
+        await cluster.UntilAsync(() => Task.FromResult(second.Status is not null), "the rejection of the second stream");
+        second.AssertEnded(2, "there is an active stream");
         PushedResource[] pushed = stream.PushServices("web");
         await cluster.SettleAsync();
         stream.AssertAcknowledged(pushed);
