@@ -148,14 +148,14 @@ public sealed class UntrustedPeerTests : IDisposable
         peer = new SessionUnderTest(_local, "a", limits);
         CheckServiceNode large = CreateInstance("a", 1);
         large = large with { Service = large.Service with { Tags = [new string('x', 2000)] } };
-        Assert.Contains(PeeringLimits.ServicesKey, peer.PushList("a", "b", "c"), StringComparison.Ordinal);
+        Assert.Contains(PeeringLimits.ServicesKey, peer.PushList([.. Enumerable.Repeat("a", ImportDecoder.ListedNamesMax + 1)]), StringComparison.Ordinal);
         Assert.Contains(PeeringLimits.ImportSizeKey, peer.PushService("a", large), StringComparison.Ordinal);
         Assert.Contains(PeeringLimits.InstancesKey, peer.PushService("b", CreateInstance("b", 1), CreateInstance("b", 2)), StringComparison.Ordinal);
         Assert.Contains(PeeringLimits.ServicesKey, peer.PushService("c", CreateInstance("c", 1)), StringComparison.Ordinal);
         Assert.Equal(["a", "b"], _local.ImportedNames("a"));
 
-        // The peer does not send the rejected services again. One of them is no longer exported.
-        Assert.Null(peer.PushList("b", "c"));
+        // The peer does not send the rejected services again. One of them is no longer exported, by a list that is still too long.
+        Assert.Null(peer.PushList("b", "c", "d"));
         peer.Now += PeerImporter.RejectionBackoff;
         peer.Run();
         Assert.Equal((0, 2, 1), (_local.Imported("a", "a").Count, _local.Imported("a", "b").Count, _local.Imported("a", "c").Count));

@@ -17,6 +17,9 @@ internal static class ImportDecoder
     /// <summary>The size limit of one instance and of a trust bundle. Their decoded forms can be many times larger.</summary>
     public const int RecordBytesMax = 256 * 1024;
 
+    /// <summary>A list may name more services than are imported, because only an accepted list removes the unexported ones.</summary>
+    public const int ListedNamesMax = 250_000;
+
     private const int RootsMax = 64;
     private const string Undecodable = "failed to unmarshal resource: proto: cannot parse invalid wire-format data";
 
@@ -67,8 +70,9 @@ internal static class ImportDecoder
 
     private static PeerResource.Listing ReadList(ref ProtobufReader reader, PeeringLimits limits, out string? error)
     {
-        List<string> names = ReadTexts(ref reader, limits.MaxServices);
-        error = names.Count > limits.MaxServices ? limits.DescribeServices() : null;
+        int max = Math.Max(limits.MaxServices, ListedNamesMax);
+        List<string> names = ReadTexts(ref reader, max);
+        error = names.Count > max ? limits.DescribeServices() : null;
         // A service with an invalid name is rejected itself, and must not prevent the removal of other services.
         names.RemoveAll(static name => CheckName(name) is not null);
         return new PeerResource.Listing(names);
