@@ -43,7 +43,7 @@ internal sealed class PeeringDiagnosis(DoctorClient client, Diagnosis diagnosis,
         if (peer.NeedsNewToken)
         {
             diagnosis.AddWarning(
-                Areas.Peering, $"{subject}: {peer.Problem}{lastError}. Connect it with a new token, or delete it and its imports",
+                Areas.Peering, $"{subject}: {peer.Problem}{lastError}. Connect it with a new token, or delete it",
                 client.IsLocalDatacenter ? remedies.FormatForAgent("peering delete", $"-name={ShellText.Quote(peer.Name)}") : "");
         }
         else if (peer.Problem.Length > 0)
@@ -84,7 +84,7 @@ internal sealed class PeeringDiagnosis(DoctorClient client, Diagnosis diagnosis,
         string[] unknown =
         [
             .. entry.Items("Services").SelectMany(static service => service.Items("Consumers")).Select(static each => each.Text("Peer"))
-                .Except(peers.Select(static peer => peer.Name), StringComparer.OrdinalIgnoreCase),
+                .Except(peers.Select(static peer => peer.Name)),
         ];
         if (unknown.Length > 0) yield return $"the exported-services entry names peerings that do not exist: {NameList.Format(unknown)}";
     }

@@ -3,6 +3,7 @@ using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Cli.ConfigEntries;
 using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Mesh;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.ConfigEntries;
@@ -52,6 +53,8 @@ internal sealed class ServicesExportCommand : ClientCommand
         using ConsulClient? client = Connect(context);
         if (client is null) return ExitCode.Error;
         if (await ExportAsync(client, peers) is { } error) return context.Fail(error);
+        foreach (string invalid in peers.Select(PeeringNames.Check).OfType<string>())
+            context.Error.WriteLine($"Warning: this export has no effect: {invalid}");
         context.Out.WriteLine($"Successfully exported service {GoText.Quote(_name.Value)} to cluster peers {GoText.Quote(_peers.Value)}");
         return ExitCode.Success;
     }

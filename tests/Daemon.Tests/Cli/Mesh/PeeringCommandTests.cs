@@ -73,6 +73,9 @@ public sealed class PeeringCommandTests
             """[{"Name":"web","Consumers":[{"Peer":"west"},{"Peer":"north"}]},{"Name":"native","Consumers":[{"Peer":"west"},{"Peer":"other"}]}]""",
             agent.Requests[^1], StringComparison.Ordinal);
 
+        CliRun misspelled = await agent.Run("services", "export", "-name=web", "-consumer-peers=North");
+        Assert.StartsWith("Warning: this export has no effect: North is not a valid peer name", misspelled.Error, StringComparison.Ordinal);
+
         agent.Respond("PUT /v1/config?cas=145", "false");
         Assert.Equal(
             new CliRun(1, "", "Config entry was changed during update. Please try again\n"),
@@ -119,17 +122,17 @@ public sealed class PeeringCommandTests
                  {"Name":"c","State":"ACTIVE","ResourceErrors":["web is too large"],"Throttled":true,"ImportedServices":2},
                  {"Name":"d","State":"PENDING"}]
                 """)
-            .Respond(Entry, """{"Services":[{"Name":"consul","Consumers":[{"Peer":"A"},{"Peer":"typo"}]}]}""");
+            .Respond(Entry, """{"Services":[{"Name":"consul","Consumers":[{"Peer":"a"},{"Peer":"B"}]}]}""");
         CliRun run = await agent.Run("doctor", "-only=peering");
         Assert.Equal(2, run.Exit);
         Assert.Equal(
             [
                 @"WARNING   peering: peering a is FAILING: the connection was lost; last error at T: refused\x1b",
-                "WARNING   peering: peering b is FAILING: gone. Connect it with a new token, or delete it and its imports",
+                "WARNING   peering: peering b is FAILING: gone. Connect it with a new token, or delete it",
                 "WARNING   peering: peering c is incomplete: web is too large",
                 "WARNING   peering: imports from c lag, because they exceed limits.peering_import_rate",
                 "ADVISORY  peering: the exported-services entry lists the service consul, which is never exported",
-                "ADVISORY  peering: the exported-services entry names peerings that do not exist: typo",
+                "ADVISORY  peering: the exported-services entry names peerings that do not exist: B",
                 "NOTE      peering: peering d is PENDING: no token has been used for it yet",
                 "NOTE      peering: peering c is ACTIVE; services: 2 imported, 0 exported",
             ],

@@ -78,9 +78,10 @@ public sealed class PeerSessionTests : IDisposable
     public void Rejection_by_the_peer_is_reported_until_the_resource_changes()
     {
         PeerMessage.Response bundle = Assert.Single(_peer.Subscribe(PeerResourceType.Bundle));
-        _peer.Send(new PeerMessage.Request(bundle.Url, bundle.Nonce, new GrpcStatus(GrpcCode.Internal, "no\u001b[2J")));
+        string error = $"upsert error, ResourceURL: \"{bundle.Url}\", ResourceID: \"roots\": no\u001b[2J";
+        _peer.Send(new PeerMessage.Request(bundle.Url, bundle.Nonce, new GrpcStatus(GrpcCode.Internal, error)));
         Assert.Empty(_peer.Run());
-        Assert.DoesNotContain('\u001b', Assert.Single(Session.ExportProblems));
+        Assert.Equal(@"the peer rejected the trust bundle: no\x1b[2J", Assert.Single(Session.ExportProblems));
         _local.SetRoots(0, 1);
         Assert.Equal("00000002", Assert.Single(_peer.TakeResponses()).Nonce);
         Assert.Empty(Session.ExportProblems);

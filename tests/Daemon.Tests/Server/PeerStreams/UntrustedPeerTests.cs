@@ -56,7 +56,7 @@ public sealed class UntrustedPeerTests : IDisposable
         Assert.All(invalid, instance => Assert.NotNull(peer.PushService("web", CreateInstance("web", 2), instance)));
         Assert.Null(peer.PushService("db", CreateInstance("db", 1)));
         Assert.Equal(["db"], _local.ImportedNames("a"));
-        Assert.StartsWith("the peer's service \"web\" is not imported: ", Assert.Single(peer.Session.Importer.Problems.All), StringComparison.Ordinal);
+        Assert.StartsWith("the latest version of the peer's service \"web\" is rejected: ", Assert.Single(peer.Session.Importer.Problems.All), StringComparison.Ordinal);
 
         Assert.Null(peer.PushService("web", valid));
         Assert.Empty(peer.Session.Importer.Problems.All);

@@ -118,9 +118,10 @@ internal sealed class PeerImporter(PeerSessionOptions options, Action<PeerMessag
     /// <summary>Bounds a field that a reply echoes.</summary>
     private static string Cut(string text) => text.Length > ImportDecoder.NameLengthMax ? text[..ImportDecoder.NameLengthMax] : text;
 
-    private static GrpcStatus DescribeUpsert(string url, string id, string error) => new(
-        GrpcCode.Internal,
-        $"upsert error, ResourceURL: {GoText.Quote(Cut(url))}, ResourceID: {GoText.Quote(Cut(id))}: {PeerProblems.Shorten(error)}");
+    private static string Describe(PeerResourceKey key, string problem) => $"the latest version of the peer's {key} is rejected: {problem}";
+
+    private static GrpcStatus DescribeUpsert(string url, string id, string error) =>
+        new(GrpcCode.Internal, PeerProblems.FormatUpsertPrefix(Cut(url), Cut(id)) + PeerProblems.Shorten(error));
 
     private string? CheckEnvelope(PeerResourceKey key, PeerMessage.Response response) =>
         key.Type == PeerResourceType.Unknown ? $"received response for unknown resource type {GoText.Quote(Cut(response.Url))}"
@@ -134,7 +135,7 @@ internal sealed class PeerImporter(PeerSessionOptions options, Action<PeerMessag
     {
         var key = PeerResourceKey.Parse(response.Url, Cut(response.Id));
         DropRejected(key);
-        Problems.Set(key, $"the peer's {key} is not imported: {problem}");
+        Problems.Set(key, Describe(key, problem));
         reply(new PeerMessage.Request(Cut(response.Url), Cut(response.Nonce), status));
     }
 
@@ -148,7 +149,7 @@ internal sealed class PeerImporter(PeerSessionOptions options, Action<PeerMessag
             return;
         }
 
-        Problems.Set(item.Key, $"the peer's {item.Key} is not imported: {rejection}");
+        Problems.Set(item.Key, Describe(item.Key, rejection));
         string url = PeerResourceKey.GetUrl(item.Key.Type);
         if (!item.IsRetry) reply(new PeerMessage.Request(url, item.Nonce, DescribeUpsert(url, item.Id, rejection)));
         if (_rejectedWeight + item.Weight > RejectedMax) return;
