@@ -143,8 +143,7 @@ internal sealed class Authorizer
     private bool May(AccessResource resource, ReadOnlySpan<char> name, AccessLevel wanted)
     {
         if (Grants(resource, name, wanted)) return true;
-        // Consul 1.10 documents the operator rule for the mesh, but no version does for peerings.
-        _denial?.Note(resource == AccessResource.Peering ? resource : FindDeciding(resource), name.ToString(), wanted);
+        _denial?.Note(resource, name.ToString(), wanted);
         return false;
     }
 

@@ -94,9 +94,7 @@ public sealed partial class RecordedApiTests
             foreach (Step step in rules)
             {
                 AgentResponse response = await (step with { Path = $"{step.Path}?token={token}" }).SendAsync(api, step.Request);
-                // Without a mesh rule, the denial names the operator rule, which decides.
-                string expected = step.Body.Replace("'mesh:", "'operator:", StringComparison.Ordinal);
-                Assert.Equal(Normalize(expected), Normalize(response.Expect(step.Status).Text));
+                Assert.Equal(Normalize(step.Body), Normalize(response.Expect(step.Status).Text));
             }
         }
     });
