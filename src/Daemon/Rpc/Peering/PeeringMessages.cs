@@ -69,6 +69,12 @@ public sealed record PeeringEstablishRequest : IDatacenterRequest
     IDatacenterRequest IDatacenterRequest.WithoutToken() => this with { Token = "" };
 }
 
+/// <summary>The leader's reply to a request that has created a peering.</summary>
+/// <param name="PeeringToken">Empty for a dialer.</param>
+/// <param name="Warning">Why the request was probably a mistake; usually empty.</param>
+[ConsulStruct]
+public sealed record PeeringCreation(string PeeringToken, string Warning);
+
 /// <summary>Marks a peering for deletion. The leader then notifies the peer, and removes the imports and the record.</summary>
 [ConsulStruct]
 public sealed record PeeringRemovalRequest(string Name, string Token) : IDatacenterRequest

@@ -16,18 +16,20 @@ internal static class PeeringMethods
     /// <summary>Starts the error of each attempt to reach the peer with a token. The address and the reason follow.</summary>
     public const string Unreachable = "failed to exchange peering secret through address ";
 
-    public static readonly WriteMethod<PeeringGenerateTokenRequest, string> GenerateToken = new(
+    public static readonly WriteMethod<PeeringGenerateTokenRequest, PeeringCreation> GenerateToken = new(
         "Internal.PeeringGenerateToken", RpcScheduling.ThreadPool,
-        PeeringGenerateTokenRequestCodec.Write, PeeringGenerateTokenRequestCodec.Read, ReplyForm.Text)
+        PeeringGenerateTokenRequestCodec.Write, PeeringGenerateTokenRequestCodec.Read,
+        ReplyForm.Plain(PeeringCreationCodec.Write, PeeringCreationCodec.Read))
     {
         Access = new("peering:write") { Allows = MayWrite },
         Redirect = PrimaryRouting.Peering,
         Audit = static (log, request, _) => log.Add("generate-token", "peering", request.PeerName),
     };
 
-    public static readonly WriteMethod<PeeringEstablishRequest, bool> Establish = new(
+    public static readonly WriteMethod<PeeringEstablishRequest, PeeringCreation> Establish = new(
         "Internal.PeeringEstablish", RpcScheduling.ThreadPool,
-        PeeringEstablishRequestCodec.Write, PeeringEstablishRequestCodec.Read, ReplyForm.Empty)
+        PeeringEstablishRequestCodec.Write, PeeringEstablishRequestCodec.Read,
+        ReplyForm.Plain(PeeringCreationCodec.Write, PeeringCreationCodec.Read))
     {
         Access = new("peering:write") { Allows = MayWrite },
         Redirect = PrimaryRouting.Peering,

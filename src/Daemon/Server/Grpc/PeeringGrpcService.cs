@@ -28,9 +28,10 @@ internal sealed class PeeringGrpcService(RpcServices services, BlockingQuery que
     private async ValueTask<GrpcStatus> GenerateTokenAsync(Http2Stream stream, PeeringGenerateTokenRequest request)
     {
         if (CheckTenancy(request.Partition) is { } unsupported) return unsupported;
-        RpcResult<string> token = await services.CallAsync(PeeringMethods.GenerateToken, request with { Token = GetToken(stream) });
-        return token.Error is { } error ? ToStatus(error) : await GrpcRouter.ReplyAsync(
-            stream, new PeeringGenerateTokenResponse(token.Value), PeeringGenerateTokenResponseProtobuf.Write);
+        RpcResult<PeeringCreation> created =
+            await services.CallAsync(PeeringMethods.GenerateToken, request with { Token = GetToken(stream) });
+        return created.Error is { } error ? ToStatus(error) : await GrpcRouter.ReplyAsync(
+            stream, new PeeringGenerateTokenResponse(created.Value.PeeringToken), PeeringGenerateTokenResponseProtobuf.Write);
     }
 
     private async ValueTask<GrpcStatus> EstablishAsync(Http2Stream stream, PeeringEstablishRequest request) =>
@@ -115,7 +116,7 @@ internal sealed class PeeringGrpcService(RpcServices services, BlockingQuery que
         return GrpcRouter.ReplyAsync(stream, reply, write);
     }
 
-    private static async ValueTask<GrpcStatus> AcknowledgeAsync(Http2Stream stream, RpcResult<bool> result)
+    private static async ValueTask<GrpcStatus> AcknowledgeAsync<T>(Http2Stream stream, RpcResult<T> result)
     {
         if (result.Error is { } error) return ToStatus(error);
         await stream.WriteAsync(GrpcFrame.Wrap([]));

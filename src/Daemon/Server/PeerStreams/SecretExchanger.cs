@@ -42,7 +42,7 @@ internal sealed class SecretExchanger(PeerContext context)
         }
         while (await context.Time.SleepAsync(s_interval, timeout.Token) && (errors.Count < addresses.Length || context.Now < retryEnd));
 
-        return RpcResult<string>.Fail(ErrorList.Format(errors));
+        return RpcResult<string>.Fail(ErrorList.Format([.. errors.Distinct()]));
     }
 
     private static string? ReadSecret(byte[] reply)

@@ -5,6 +5,7 @@ using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 using Microsoft.AspNetCore.Http;
 
@@ -83,10 +84,10 @@ internal sealed class PeeringEndpoint(RpcServices services)
         (bool isRead, PeeringGenerateTokenRequest request) =
             await exchange.DecodeAsync(DecodeFailed, "api.PeeringGenerateTokenRequest", RecordInput.PeeringGenerateTokenRequest);
         if (!isRead || IsMissing(exchange, request.PeerName, "PeerName", "generating a new peering token")) return;
-        RpcResult<string> token =
-            await services.WriteAsync(exchange, PeeringMethods.GenerateToken, request with { Token = exchange.Token() });
-        if (token.Error is { } error) exchange.Error(Describe(error));
-        else exchange.Json(new PeeringGenerateTokenResponse(token.Value), RecordJson.Write);
+        RpcResult<PeeringCreation> result =
+            await CreateAsync(exchange, PeeringMethods.GenerateToken, request with { Token = exchange.Token() });
+        if (result.Error is { } error) exchange.Error(Describe(error));
+        else exchange.Json(new PeeringGenerateTokenResponse(result.Value.PeeringToken), RecordJson.Write);
     }
 
     private async ValueTask EstablishAsync(HttpExchange exchange)
@@ -97,11 +98,21 @@ internal sealed class PeeringEndpoint(RpcServices services)
             await exchange.DecodeAsync(DecodeFailed, "api.PeeringEstablishRequest", RecordInput.PeeringEstablishRequest);
         if (!isRead || IsMissing(exchange, request.PeerName, "PeerName", Action)) return;
         if (IsMissing(exchange, request.PeeringToken, "PeeringToken", Action)) return;
-        RpcResult<bool> result = await services.WriteAsync(exchange, PeeringMethods.Establish, request with { Token = exchange.Token() });
+        RpcResult<PeeringCreation> result =
+            await CreateAsync(exchange, PeeringMethods.Establish, request with { Token = exchange.Token() });
         if (result.Error is not { } error) exchange.Json(0, WriteEmptyObject);
         else if (PeeringMethods.IsUnreachable(error)) exchange.Error(StatusCodes.Status503ServiceUnavailable, Describe(error));
         else if (PeeringMethods.IsTokenSpent(error)) exchange.Error(StatusCodes.Status403Forbidden, Describe(error));
         else exchange.Error(Describe(error));
+    }
+
+    private async ValueTask<RpcResult<PeeringCreation>> CreateAsync<TRequest>(
+        HttpExchange exchange, WriteMethod<TRequest, PeeringCreation> method, TRequest request)
+        where TRequest : IDatacenterRequest
+    {
+        RpcResult<PeeringCreation> result = await services.WriteAsync(exchange, method, request);
+        if (result is { Error: null, Value.Warning: not "" and var warning }) exchange.Warn(warning);
+        return result;
     }
 
     private async ValueTask DeleteAsync(HttpExchange exchange, string name)

@@ -24,7 +24,8 @@ internal static class PeeringTokenText
         if (text.Length > MaxLength) return RpcResult<PeeringToken>.Fail($"peering token is longer than {MaxLength} characters");
         if (!JsonBase64.TryDecode(text, out byte[] json, out string error))
             return RpcResult<PeeringToken>.Fail($"failed to decode token: {error}");
-        if (!JsonInput.TryParse(json, out JsonElement root, out error)) return RpcResult<PeeringToken>.Fail(error);
+        if (!JsonInput.TryParse(json, out JsonElement root, out error))
+            return RpcResult<PeeringToken>.Fail($"{error}: the token is incomplete, or not a peering token");
         var fields = new JsonFields(root, "structs.PeeringToken");
         PeeringToken token = RecordInput.PeeringToken(fields);
         return (fields.Finish() ?? Check(token)) is { } invalid ? RpcResult<PeeringToken>.Fail(invalid) : token;
@@ -33,7 +34,7 @@ internal static class PeeringTokenText
     /// <summary>Returns the error for the first address that is not a host with a port, or null.</summary>
     public static string? CheckAddresses(IReadOnlyList<string>? addresses) =>
         addresses?.FirstOrDefault(static address => PeerServerAddress.Split(address, out _, out _) is not null) is { } invalid
-            ? $"{invalid} is not a valid peering server address" : null;
+            ? $"{invalid} is not a valid peering server address: expected HOST:PORT" : null;
 
     private static string? Check(PeeringToken token) => token switch
     {

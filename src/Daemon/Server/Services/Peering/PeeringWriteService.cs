@@ -30,22 +30,22 @@ internal sealed class PeeringWriteService(IServerContext server, LeaderGate gate
         .Serve(PeeringMethods.Establish, EstablishAsync)
         .Serve(PeeringMethods.Delete, DeleteAsync);
 
-    private async ValueTask<RpcResult<string>> GenerateTokenAsync(PeeringGenerateTokenRequest request)
+    private async ValueTask<RpcResult<PeeringCreation>> GenerateTokenAsync(PeeringGenerateTokenRequest request)
     {
         string? error = Check(request.PeerName, request.Partition, request.Meta)
             ?? PeeringTokenText.CheckAddresses(request.ServerExternalAddresses)
             ?? (!server.Config.Connect.Enabled ? NeedsMesh : server.Config.Ports.GrpcTls <= 0 ? NeedsTlsPort : null)
             ?? await PrepareAsync(request.PeerName);
-        if (error is not null) return RpcResult<string>.Fail(error);
+        if (error is not null) return Fail(error);
 
         using IDisposable held = await streams.LockRecordsAsync();
         ClusterState state = server.Store.Current;
         ClusterPeering? stored = state.Peering(request.PeerName, watches: null).Value;
-        if (CheckStored(stored, isDialer: false) is { } conflict) return RpcResult<string>.Fail(conflict);
+        if (CheckStored(stored, isDialer: false) is { } conflict) return Fail(conflict);
         IReadOnlyList<CARoot> roots = state.CaRoots(watches: null).Value;
-        if (roots.Count == 0 || GetServerName(state) is not { } serverName) return RpcResult<string>.Fail(NeedsRoots);
+        if (roots.Count == 0 || GetServerName(state) is not { } serverName) return Fail(NeedsRoots);
         RpcResult<IReadOnlyList<string>> addresses = streams.FindAdvertisedAddresses(state);
-        if (addresses.Error is { } unreachable) return RpcResult<string>.Fail(unreachable);
+        if (addresses.Error is { } unreachable) return Fail(unreachable);
 
         ClusterPeering peering = stored switch
         {
@@ -64,24 +64,28 @@ internal sealed class PeeringWriteService(IServerContext server, LeaderGate gate
             Remote = new PeeringTokenRemote("", server.Datacenter, server.Config.Node.Locality),
         };
         error = await WriteAsync(peering, PeeringSecretsRequest.Generate(peering.Id, token.EstablishmentSecret));
-        return error is null ? RpcResult<string>.Ok(PeeringTokenText.Encode(token)) : RpcResult<string>.Fail(error);
+        if (error is not null) return Fail(error);
+        return new PeeringCreation(PeeringTokenText.Encode(token), PeeringWarnings.ForToken(server.Config.Addresses, token));
     }
 
-    private async ValueTask<RpcResult<bool>> EstablishAsync(PeeringEstablishRequest request)
+    private async ValueTask<RpcResult<PeeringCreation>> EstablishAsync(PeeringEstablishRequest request)
     {
-        if (Check(request.PeerName, request.Partition, request.Meta) is { } invalid) return RpcResult<bool>.Fail(invalid);
+        if (Check(request.PeerName, request.Partition, request.Meta) is { } invalid) return Fail(invalid);
         RpcResult<PeeringToken> decoded = PeeringTokenText.Decode(request.PeeringToken);
         // The exchange spends the token, so everything that could reject the write is checked before it.
-        if ((decoded.Error ?? await PrepareAsync(request.PeerName)) is { } error) return RpcResult<bool>.Fail(error);
+        if ((decoded.Error ?? await PrepareAsync(request.PeerName)) is { } error) return Fail(error);
         PeeringToken token = decoded.Value;
         RpcResult<ClusterPeering> planned = CreateDialer(request, token);
-        if (planned.Error is { } conflict) return RpcResult<bool>.Fail(conflict);
+        if (planned.Error is { } conflict) return Fail(conflict);
         RpcResult<string> secret = await streams.ExchangeSecretAsync(planned.Value, token.EstablishmentSecret);
-        if (secret.Error is { } denied) return RpcResult<bool>.Fail(denied);
+        if (secret.Error is { } denied) return Fail(denied);
 
         using IDisposable held = await streams.LockRecordsAsync();
         RpcResult<ClusterPeering> dialer = CreateDialer(request, token);
-        return ToResult(dialer.Error ?? await WriteAsync(dialer.Value, PeeringSecretsRequest.Establish(dialer.Value.Id, secret.Value)));
+        if (dialer.Error is { } raced) return Fail(raced);
+        string warning = PeeringWarnings.ForDialer(server.Store.Current, dialer.Value);
+        return await WriteAsync(dialer.Value, PeeringSecretsRequest.Establish(dialer.Value.Id, secret.Value)) is { } unwritten
+            ? Fail(unwritten) : new PeeringCreation(PeeringToken: "", warning);
     }
 
     private async ValueTask<RpcResult<bool>> DeleteAsync(PeeringRemovalRequest request)
@@ -90,7 +94,8 @@ internal sealed class PeeringWriteService(IServerContext server, LeaderGate gate
         if (await gate.AwaitReadyAsync(CancellationToken.None) is { } notReady) return RpcResult<bool>.Fail(notReady);
         using IDisposable held = await streams.LockRecordsAsync();
         if (server.Store.Current.Peering(request.Name, watches: null).Value is not { State: not PeeringState.Deleting } stored) return true;
-        return ToResult(await WriteAsync(stored.MarkDeleted(GoTime.From(server.Time.GetUtcNow().UtcDateTime)), secrets: null));
+        return await WriteAsync(stored.MarkDeleted(GoTime.From(server.Time.GetUtcNow().UtcDateTime)), secrets: null) is { } error
+            ? RpcResult<bool>.Fail(error) : true;
     }
 
     /// <summary>Returns the record that a token creates or replaces in the current state.</summary>
@@ -162,5 +167,5 @@ internal sealed class PeeringWriteService(IServerContext server, LeaderGate gate
 
     private static string CreateUuid() => Guid.NewGuid().ToString();
 
-    private static RpcResult<bool> ToResult(string? error) => error is null ? true : RpcResult<bool>.Fail(error);
+    private static RpcResult<PeeringCreation> Fail(string error) => RpcResult<PeeringCreation>.Fail(error);
 }
