@@ -73,14 +73,14 @@ internal sealed class PeerVerifier(TlsMaterial material, bool demanded, string? 
             return null;
         }
 
-        return "x509: certificate signed by unknown authority";
+        return TlsHandshake.UnknownAuthority;
     }
 
     private static string Text(X509ChainStatus status) => status.Status switch
     {
         X509ChainStatusFlags.NotTimeValid => "x509: certificate has expired or is not yet valid",
         X509ChainStatusFlags.NotValidForUsage => "x509: certificate specifies an incompatible key usage",
-        X509ChainStatusFlags.NotSignatureValid => "x509: certificate signed by unknown authority",
+        X509ChainStatusFlags.NotSignatureValid => TlsHandshake.UnknownAuthority,
         X509ChainStatusFlags.InvalidBasicConstraints => "x509: certificate is not authorized to sign other certificates",
         _ => $"x509: {status.StatusInformation.TrimEnd()}",
     };

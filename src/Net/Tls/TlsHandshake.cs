@@ -13,6 +13,8 @@ public sealed class TlsHandshake
     /// <summary>The error for a cancelled handshake.</summary>
     public const string TimedOut = "i/o timeout";
 
+    public const string UnknownAuthority = "x509: certificate signed by unknown authority";
+
     private readonly Func<string, ValueTask<TlsHandshake>>? _select;
 
     /// <summary>Null until <see cref="_select"/> has chosen a handshake.</summary>

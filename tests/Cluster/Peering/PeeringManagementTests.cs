@@ -50,8 +50,9 @@ public sealed class PeeringManagementTests
         JsonAssert.Includes(new[] { new { State = "PENDING", Established = false, Problem = "" } }, await east.ReadAsync(HealthPath));
 
         (await west.EstablishAsync(token)).Expect(200);
+        await east.WriteAsync("PUT", "/v1/catalog/register", new { Node = "n", Address = "10.1.0.1", Service = new { Service = "a" } });
         await east.ExportAsync("a", "b");
-        await UntilGaugeAsync(west, "imported_services", "2");
+        await UntilGaugeAsync(west, "imported_services", "1");
         await UntilGaugeAsync(east, "exported_services", "2");
         await UntilGaugeAsync(west, "healthy", "1");
         await UntilGaugeAsync(east, "healthy", "1");
@@ -79,7 +80,8 @@ public sealed class PeeringManagementTests
         west.Agent.Flags.Add("-hcl=peering { enabled = false }");
         await west.RestartAsync();
         JsonAssert.Includes(
-            new[] { new { Established = true, Healthy = false, Problem = "peering.enabled is false on the leader" } }, await west.ReadAsync(HealthPath));
+            new[] { new { Established = true, Healthy = false, Problem = "peering.enabled is false on the leader", ImportedServices = 1 } },
+            await west.ReadAsync(HealthPath));
 
         Task UntilGaugeAsync(PeeredServer server, string name, string value) => cluster.UntilAsync(
             async () =>
@@ -89,6 +91,41 @@ public sealed class PeeringManagementTests
                     line.StartsWith($"consul_peering_{name}{{", StringComparison.Ordinal) && line.EndsWith($" {value}", StringComparison.Ordinal));
             },
             $"{name} to be {value} on {server.Side}", TimeSpan.FromMinutes(3));
+    });
+
+    [Theory]
+    [InlineData(true, "the peer expects another secret")]
+    [InlineData(false, "the peer has an unknown CA")]
+    public Task Dialer_with_outdated_credentials_asks_for_a_new_token(bool isRestored, string problem) => VirtualCluster.RunAsync(1, async cluster =>
+    {
+        PeeredServer east = await PeeredServer.StartAsync(cluster, "east"), west = await PeeredServer.StartAsync(cluster, "west");
+        await EstablishAsync();
+        if (isRestored)
+        {
+            byte[] snapshot = (await west.Api.Get("/v1/snapshot")).Expect(200).Body;
+            await EstablishAsync();
+            (await west.Api.Put("/v1/snapshot", snapshot)).Expect(200);
+        }
+        else
+        {
+            await west.Agent.KillAsync();
+            await east.RotateCaAsync();
+            await east.RotateCaAsync();
+            await cluster.Delay(TimeSpan.FromSeconds(5));
+            await west.Agent.StartAsync();
+        }
+
+        await cluster.UntilAsync(
+            async () => (await west.Api.Get(HealthPath)).Text.Contains("\"NeedsNewToken\":true", StringComparison.Ordinal), "the advice");
+        Assert.StartsWith(problem, $"{(await west.ReadAsync(HealthPath))[0]!["Problem"]}", StringComparison.Ordinal);
+        await EstablishAsync();
+
+        async Task EstablishAsync()
+        {
+            (await west.EstablishAsync(await east.GenerateTokenAsync())).Expect(200);
+            await cluster.SettleAsync();
+            Assert.Equal("ACTIVE", await west.ReadStateAsync());
+        }
     });
 
     [Theory]

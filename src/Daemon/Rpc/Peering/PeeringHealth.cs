@@ -31,7 +31,7 @@ public sealed record PeeringHealth
     /// <summary>Why an established peering is not connected; empty if it is.</summary>
     public string Problem { get; init; } = "";
 
-    /// <summary>Whether only a new token can connect the peering again, because the peer has deleted its side.</summary>
+    /// <summary>Whether the peering needs a new token, because the peer has deleted it, or has another secret or CA.</summary>
     public bool NeedsNewToken { get; init; }
 
     /// <summary>Whether the peer sends changes faster than <c>limits.peering_import_rate</c> allows.</summary>
@@ -46,7 +46,9 @@ public sealed record PeeringHealth
 
     public GoTime? LastErrorTime { get; init; }
 
+    /// <summary>The imported services that have instances, whether or not the peering is connected.</summary>
     public int ImportedServices { get; init; }
 
+    /// <summary>The names in the last list that was sent to the peer.</summary>
     public int ExportedServices { get; init; }
 }

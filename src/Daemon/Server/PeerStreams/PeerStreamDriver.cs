@@ -214,7 +214,7 @@ internal sealed class PeerStreamDriver(
         {
             IsConnected = true,
             HasFailed = false,
-            IsUnknownToPeer = false,
+            Obstacle = PeeringObstacle.None,
             IsThrottled = importer.IsThrottled(context.Now),
             ResourceErrors = problems,
             Status = new PeeringStreamStatus

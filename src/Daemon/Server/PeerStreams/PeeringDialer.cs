@@ -1,6 +1,8 @@
 using Consul.Fast.Daemon.Server.PeerStreams.Core;
 using Consul.Fast.Daemon.Server.PeerStreams.Wire;
+using Consul.Fast.Daemon.Server.Services;
 using Consul.Fast.Daemon.Streaming.Wire;
+using Consul.Fast.Net.Tls;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Server.PeerStreams;
@@ -28,8 +30,15 @@ internal sealed class PeeringDialer(PeerContext context, PeeringLink link, strin
         string address = _plan.Next(PeerRoutes.FindLocalGateways(context.State), peering.DialedAddresses);
         (PeerCall? call, string? error) = await PeerCall.DialAsync(context, peering, address, PeerMessageCodec.StreamPath, leadership);
         if (call is not null) await StreamAsync(peering, call, address, leadership);
-        else if (!leadership.IsCancellationRequested) Record(peering, new Failure(DialOutcome.Unreachable, error!));
+        else if (!leadership.IsCancellationRequested) Record(peering, new Failure(DialOutcome.Unreachable, error!, FindObstacle(error!)));
     }
+
+    private static PeeringObstacle FindObstacle(string dialError) =>
+        dialError.EndsWith(TlsHandshake.UnknownAuthority, StringComparison.Ordinal) ? PeeringObstacle.UnknownCa : PeeringObstacle.None;
+
+    private static PeeringObstacle FindObstacle(GrpcStatus status, string peerId) =>
+        status == PeerAdmission.DescribeUnknown(peerId) || status == PeerAdmission.DescribeDeleted(peerId) ? PeeringObstacle.Deleted
+        : status == PeerAdmission.InvalidSecret ? PeeringObstacle.InvalidSecret : PeeringObstacle.None;
 
     private async Task StreamAsync(ClusterPeering peering, PeerCall call, string address, CancellationToken leadership)
     {
@@ -52,8 +61,7 @@ internal sealed class PeeringDialer(PeerContext context, PeeringLink link, strin
         DialOutcome outcome = driver.IsStable ? DialOutcome.Worked
             : status.Code == GrpcCode.FailedPrecondition ? DialOutcome.NotLeader
             : status.Code == GrpcCode.Unavailable ? DialOutcome.Unreachable : DialOutcome.Rejected;
-        bool isUnknown = status == PeerAdmission.DescribeUnknown(peering.PeerId) || status == PeerAdmission.DescribeDeleted(peering.PeerId);
-        var failure = new Failure(outcome, $"stream to {address}: {status}", isUnknown);
+        var failure = new Failure(outcome, $"stream to {address}: {status}", FindObstacle(status, peering.PeerId));
         if (driver.HasConnected) Report(peering, failure);
         string leader = call.Stream.FindHeader(PeerMessageCodec.LeaderTrailer);
         Record(peering, failure, leader.Length > 0 && peering.ManualServerAddresses is not { Count: > 0 } ? leader : null);
@@ -72,7 +80,7 @@ internal sealed class PeeringDialer(PeerContext context, PeeringLink link, strin
     {
         PeerStreamLog.AttemptFailed(context.Logger, peering.Name, failure.Error);
         NextAttemptAt = context.Now + _plan.Record(failure.Outcome, leader);
-        if (_worst is null || failure.Outcome >= _worst.Outcome) _worst = failure;
+        if (_worst is null || (failure.Outcome, failure.Obstacle).CompareTo((_worst.Outcome, _worst.Obstacle)) >= 0) _worst = failure;
         if (!_plan.IsRoundOver) return;
         if (_plan.HasFailed) Report(peering, _worst);
         _worst = null;
@@ -80,9 +88,9 @@ internal sealed class PeeringDialer(PeerContext context, PeeringLink link, strin
 
     private void Report(ClusterPeering peering, Failure failure)
     {
-        link.ReportFailure(failure.Error, failure.IsUnknownToPeer);
+        link.ReportFailure(failure.Error, failure.Obstacle);
         if (failure.Error != _loggedError) PeerStreamLog.Failed(context.Logger, peering.Name, _loggedError = failure.Error);
     }
 
-    private sealed record Failure(DialOutcome Outcome, string Error, bool IsUnknownToPeer = false);
+    private sealed record Failure(DialOutcome Outcome, string Error, PeeringObstacle Obstacle);
 }

@@ -52,11 +52,11 @@ internal sealed class PeeringLink(PeerContext context)
         return entered.IsCompletedSuccessfully ? new SemaphoreHold(_slot) : null;
     }
 
-    public void ReportFailure(string error, bool isUnknownToPeer = false) => Report = (Report ?? new PeeringStreamReport()) with
+    public void ReportFailure(string error, PeeringObstacle obstacle = default) => Report = (Report ?? new PeeringStreamReport()) with
     {
         HasFailed = true,
         LastError = error,
         LastErrorAt = context.Time.GetUtcNow(),
-        IsUnknownToPeer = isUnknownToPeer,
+        Obstacle = obstacle,
     };
 }

@@ -16,6 +16,8 @@ internal sealed record PeerAdmission(ClusterPeering? Peering, GrpcStatus? Reject
 
     public static GrpcStatus Follower { get; } = new(GrpcCode.FailedPrecondition, "cannot establish a peering stream on a follower node");
 
+    public static GrpcStatus InvalidSecret { get; } = new(GrpcCode.PermissionDenied, "invalid peering stream secret");
+
     public static GrpcStatus NoLongerLeader { get; } =
         new(GrpcCode.FailedPrecondition, "node is not a leader anymore; cannot continue streaming");
 
@@ -38,7 +40,7 @@ internal sealed record PeerAdmission(ClusterPeering? Peering, GrpcStatus? Reject
         PeeringSecrets secrets = state.PeeringSecrets(peering.Id, watches: null) ?? new PeeringSecrets();
         bool isPending = PeeringSecrets.Matches(secrets.Pending, open.Secret);
         if (!isPending && !PeeringSecrets.Matches(secrets.Active, open.Secret))
-            return new PeerAdmission(peering, new GrpcStatus(GrpcCode.PermissionDenied, "invalid peering stream secret"));
+            return new PeerAdmission(peering, InvalidSecret);
         if (peering.IsDialer) return Invalid("expected PeerID to be empty; the wrong end of peering is being dialed");
         if (!isPending) return new PeerAdmission(peering, Rejection: null);
         if (open.Remote is { } remote && !IsValid(remote)) return Invalid("the dialer's datacenter, partition or locality is invalid");

@@ -24,6 +24,21 @@ internal interface IPeeringStreams
     RpcResult<IReadOnlyList<string>> FindAdvertisedAddresses(ClusterState state);
 }
 
+/// <summary>A cause of failure that a new token removes.</summary>
+internal enum PeeringObstacle
+{
+    None,
+
+    /// <summary>The acceptor's CA was replaced during a disconnection, unless another server has taken its address.</summary>
+    UnknownCa,
+
+    /// <summary>The acceptor has another stream secret, as after a restore on either side.</summary>
+    InvalidSecret,
+
+    /// <summary>The acceptor has deleted the peering.</summary>
+    Deleted,
+}
+
 /// <summary>What the leader knows about the stream of one peering. Contains no secret.</summary>
 internal sealed record PeeringStreamReport
 {
@@ -42,8 +57,8 @@ internal sealed record PeeringStreamReport
 
     public DateTimeOffset? LastErrorAt { get; init; }
 
-    /// <summary>Whether the acceptor rejected the last attempt because it has deleted the peering.</summary>
-    public bool IsUnknownToPeer { get; init; }
+    /// <summary>Why the dialer's last attempts failed, if retries will probably not help.</summary>
+    public PeeringObstacle Obstacle { get; init; }
 
     public bool IsThrottled { get; init; }
 

@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Storage.Records;
+using Consul.Fast.Storage.State;
 
 namespace Consul.Fast.Daemon.Server.Services;
 
@@ -20,8 +21,9 @@ internal readonly record struct PeeringHealthRules(bool IsEnabled, DateTimeOffse
         _ => stored.State,
     };
 
-    public PeeringHealth Evaluate(ClusterPeering peering, PeeringSecrets? secrets, PeeringStreamReport? report)
+    public PeeringHealth Evaluate(ClusterState state, ClusterPeering peering, PeeringStreamReport? report)
     {
+        PeeringSecrets? secrets = state.PeeringSecrets(peering.Id, watches: null);
         report ??= new PeeringStreamReport();
         bool isTerminated = peering.State == PeeringState.Terminated;
         bool isEstablished = isTerminated || secrets is { Active.Length: > 0 } or { Pending.Length: > 0 };
@@ -37,12 +39,13 @@ internal readonly record struct PeeringHealthRules(bool IsEnabled, DateTimeOffse
             Established = isEstablished,
             Healthy = isRunning && isRecent && report.ResourceErrors.Count == 0,
             Problem = isEstablished ? DescribeProblem(peering, report) : "",
-            NeedsNewToken = isTerminated || (isRunning && report is { IsConnected: false, IsUnknownToPeer: true }),
+            NeedsNewToken = isTerminated || (isRunning && report is { IsConnected: false, Obstacle: not PeeringObstacle.None }),
             Throttled = isRunning && report.IsThrottled,
             ResourceErrors = isRunning ? report.ResourceErrors : [],
             LastError = report.LastError,
             LastErrorTime = report.LastErrorAt is { } time ? GoTime.From(time.UtcDateTime) : null,
-            ImportedServices = peering.IsActive ? report.Status.ImportedServices?.Count ?? 0 : 0,
+            ImportedServices = state.ImportedFrom(peering.Name).Services(watches: null).Value
+                .Count(static each => ExportedSidecars.FindDestination(each.Service) is null),
             ExportedServices = peering.IsActive ? report.Status.ExportedServices?.Count ?? 0 : 0,
         };
     }
@@ -52,7 +55,9 @@ internal readonly record struct PeeringHealthRules(bool IsEnabled, DateTimeOffse
         _ when peering.State == PeeringState.Terminated => "the peer has deleted the peering",
         _ when !IsEnabled => "peering.enabled is false on the leader",
         { IsConnected: true } => "",
-        { IsUnknownToPeer: true } => "the peer deleted the peering while it was disconnected",
+        { Obstacle: PeeringObstacle.Deleted } => "the peer deleted the peering while it was disconnected",
+        { Obstacle: PeeringObstacle.InvalidSecret } => "the peer expects another secret, as it may after a restore on either side",
+        { Obstacle: PeeringObstacle.UnknownCa } => "the peer has an unknown CA, as it may after rotations during an outage",
         { DisconnectedAt: not null } => "the connection was lost",
         _ => peering.IsDialer ? "the leader has not reached the peer" : "the peer has not connected to the leader",
     };
