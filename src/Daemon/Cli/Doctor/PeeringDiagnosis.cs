@@ -42,9 +42,10 @@ internal sealed class PeeringDiagnosis(DoctorClient client, Diagnosis diagnosis,
         string lastError = peer.LastError.Length == 0 ? "" : $"; last error at {peer.LastErrorTime}: {peer.LastError}";
         if (peer.NeedsNewToken)
         {
+            bool suggestsDeletion = client.IsLocalDatacenter && peer.State == "TERMINATED";
             diagnosis.AddWarning(
                 Areas.Peering, $"{subject}: {peer.Problem}{lastError}. Connect it with a new token, or delete it",
-                client.IsLocalDatacenter ? remedies.FormatForAgent("peering delete", $"-name={ShellText.Quote(peer.Name)}") : "");
+                suggestsDeletion ? remedies.FormatForAgent("peering delete", $"-name={ShellText.Quote(peer.Name)}") : "");
         }
         else if (peer.Problem.Length > 0)
         {
