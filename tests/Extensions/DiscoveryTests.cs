@@ -8,6 +8,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Primitives;
 using Microsoft.Extensions.ServiceDiscovery;
 using Xunit.Abstractions;
 using Yarp.ReverseProxy;
@@ -55,7 +56,7 @@ public sealed class DiscoveryTests(ITestOutputHelper output)
 
         await ExpectFailoverAsync(agent, async () =>
         {
-            using AsyncUnaryCall<HealthCheckResponse> call = client.CheckAsync(new HealthCheckRequest());
+            using AsyncUnaryCall<HealthCheckResponse> call = client.CheckAsync(new HealthCheckRequest(), deadline: DateTime.UtcNow + Until.Deadline);
             await call;
             return call.GetTrailers().GetValue("instance")!;
         });
@@ -185,8 +186,22 @@ public sealed class DiscoveryTests(ITestOutputHelper output)
         cache.Release(a);
         cache.Acquire(c);
 
-        Assert.True(second.Current.ChangeToken.HasChanged);
+        Assert.True(second.Current.HasChanged);
         Assert.Same(first, cache.Acquire(a));
+    }
+
+    /// <summary>A composite token that finds a change runs its callbacks or waits for them, which deadlocks the resolver.</summary>
+    [Fact]
+    public void Change_is_signaled_only_by_the_thread_that_publishes_it()
+    {
+        var result = new ServiceWatch.Result([]);
+        var composite = new CompositeChangeToken([result]);
+        using IDisposable registration = composite.RegisterChangeCallback(static _ => { }, null);
+        bool? changedFirst = null;
+        using IDisposable first = result.RegisterChangeCallback(_ => changedFirst = composite.HasChanged, null);
+
+        result.Invalidate();
+        Assert.Equal((false, true), (changedFirst, composite.HasChanged));
     }
 
     private static IServiceCollection CreateServices(TestAgent agent, Action<ConsulDiscoveryOptions>? configure = null) =>

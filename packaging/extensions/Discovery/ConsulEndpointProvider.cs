@@ -19,7 +19,7 @@ internal sealed class ConsulEndpointProvider(ServiceWatchCache watches, ServiceQ
         _watch ??= watches.Acquire(query);
         await _watch.WaitForResultAsync(cancellationToken).ConfigureAwait(false);
         ServiceWatch.Result result = _watch.Current;
-        endpoints.AddChangeToken(result.ChangeToken);
+        endpoints.AddChangeToken(result);
         // An error would stop YARP from starting and from following changes, so a service without instances leaves the fallback in place.
         if (result.EndPoints.Count > 0) endpoints.Endpoints.Clear();
         foreach (EndPoint endPoint in result.EndPoints)

@@ -72,17 +72,37 @@ internal sealed class ServiceWatch(AgentClient agent, ServiceQuery query, Consul
     private bool IsHealthy(HealthInstance instance) =>
         (instance.Checks ?? []).All(check => check.Status == "passing" || (check.Status == "warning" && !options.OnlyPassing));
 
-    /// <summary>A set of endpoints that never changes, and the token that fires when it is replaced.</summary>
+    /// <summary>A set of endpoints that never changes, and signals when it is replaced.</summary>
 #pragma warning disable CA1001 // The source has no timer, and its token is used for as long as anyone holds the result.
-    internal sealed class Result(HashSet<EndPoint> endPoints)
+    internal sealed class Result(HashSet<EndPoint> endPoints) : IChangeToken
 #pragma warning restore CA1001
     {
         private readonly CancellationTokenSource _replaced = new();
+        private volatile bool _hasChanged;
 
         public IReadOnlySet<EndPoint> EndPoints => endPoints;
 
-        public IChangeToken ChangeToken => new CancellationChangeToken(_replaced.Token);
+        /// <summary>
+        /// Becomes true only after the callbacks have run. The resolver reads this under a lock that its callback needs, and waits for
+        /// running callbacks if it is true.
+        /// </summary>
+        public bool HasChanged => _hasChanged;
 
-        public void Invalidate() => _replaced.Cancel();
+        public bool ActiveChangeCallbacks => true;
+
+        public IDisposable RegisterChangeCallback(Action<object?> callback, object? state) =>
+            _replaced.Token.UnsafeRegister(callback, state);
+
+        public void Invalidate()
+        {
+            try
+            {
+                _replaced.Cancel();
+            }
+            finally
+            {
+                _hasChanged = true;
+            }
+        }
     }
 }
