@@ -41,6 +41,8 @@ public sealed class ClusterTests : IDisposable
         Agent client = await _cluster.JoinedClientAsync("c1", server);
         Agent other = await _cluster.JoinedClientAsync("c2", server);
         await Cluster.Health(server, "c1", "passing");
+        // A registration that is still in flight would add the node again.
+        await Until.True(() => client.Output.Contains("Synced node info"), "the client has registered its node");
         await client.KillAsync();
         await Cluster.Sees(other, "c1", status: 4);
         await Cluster.Health(server, "c1", "critical");
