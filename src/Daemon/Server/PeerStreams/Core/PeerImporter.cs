@@ -121,7 +121,7 @@ internal sealed class PeerImporter(PeerSessionOptions options, Action<PeerMessag
     private static string Describe(PeerResourceKey key, string problem) => $"the latest version of the peer's {key} is rejected: {problem}";
 
     private static GrpcStatus DescribeUpsert(string url, string id, string error) =>
-        new(GrpcCode.Internal, PeerProblems.FormatUpsertPrefix(Cut(url), Cut(id)) + PeerProblems.Shorten(error));
+        UpsertErrors.Create(Cut(url), Cut(id), PeerProblems.Shorten(error));
 
     private string? CheckEnvelope(PeerResourceKey key, PeerMessage.Response response) =>
         key.Type == PeerResourceType.Unknown ? $"received response for unknown resource type {GoText.Quote(Cut(response.Url))}"

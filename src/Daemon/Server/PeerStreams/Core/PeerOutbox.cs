@@ -67,15 +67,8 @@ internal sealed class PeerOutbox(int contentMax)
     public void Settle(PeerMessage.Request reply)
     {
         if (!_byNonce.TryGetValue(reply.Nonce, out PeerResourceKey key)) return;
-        if (reply.Error?.Message is not { } error)
-        {
-            Problems.Clear(key);
-            return;
-        }
-
-        string prefix = PeerProblems.FormatUpsertPrefix(reply.Url, _entries[key].Id);
-        if (error.StartsWith(prefix, StringComparison.Ordinal)) error = error[prefix.Length..];
-        Problems.Set(key, $"the peer rejected the {key}: {error}");
+        if (reply.Error is not { } error) Problems.Clear(key);
+        else Problems.Set(key, $"the peer rejected the {key}: {UpsertErrors.GetReason(error, reply.Url, _entries[key].Id)}");
     }
 
     private void Dequeue(Entry entry)

@@ -1,6 +1,5 @@
 using Consul.Fast.Daemon.Server.PeerStreams.Wire;
 using Consul.Fast.Daemon.Text;
-using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Server.PeerStreams.Core;
 
@@ -18,10 +17,6 @@ internal sealed class PeerProblems
 
     /// <summary>Makes text from a peer safe to retain, log and print.</summary>
     public static string Shorten(string text) => TerminalText.Escape(text.Length > TextMax ? text[..TextMax] + "..." : text);
-
-    /// <summary>Returns the text with which an importer starts its error for a resource.</summary>
-    public static string FormatUpsertPrefix(string url, string id) =>
-        $"upsert error, ResourceURL: {GoText.Quote(url)}, ResourceID: {GoText.Quote(id)}: ";
 
     public void Set(PeerResourceKey key, string problem)
     {
