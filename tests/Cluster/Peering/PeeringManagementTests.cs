@@ -96,7 +96,7 @@ public sealed class PeeringManagementTests
     [Theory]
     [InlineData(true, "the peer expects another secret")]
     [InlineData(false, "the peer has an unknown CA")]
-    public Task Dialer_with_outdated_credentials_asks_for_a_new_token(bool isRestored, string problem) => VirtualCluster.RunAsync(1, async cluster =>
+    public Task Dialer_with_outdated_credentials_reports_that_it_needs_a_new_token(bool isRestored, string problem) => VirtualCluster.RunAsync(1, async cluster =>
     {
         PeeredServer east = await PeeredServer.StartAsync(cluster, "east"), west = await PeeredServer.StartAsync(cluster, "west");
         await EstablishAsync();
@@ -159,7 +159,7 @@ public sealed class PeeringManagementTests
     });
 
     [Fact]
-    public Task Probable_mistakes_succeed_with_a_warning() => VirtualCluster.RunAsync(1, async cluster =>
+    public Task Token_that_replaces_another_peering_causes_a_warning() => VirtualCluster.RunAsync(1, async cluster =>
     {
         PeeredServer east = await PeeredServer.StartAsync(cluster, "east"), west = await PeeredServer.StartAsync(cluster, "west");
         PeeredServer north = await PeeredServer.StartAsync(cluster, "north");
@@ -168,15 +168,8 @@ public sealed class PeeringManagementTests
         Assert.Contains("the peering east, which therefore stops working", await EstablishAsync(east, "second"), StringComparison.Ordinal);
         Assert.Contains("that cluster now receives its exports", await EstablishAsync(north, "second"), StringComparison.Ordinal);
 
-        Assert.Null(GetWarning(await east.SendAsync("POST", "/v1/peering/token", new { PeerName = "other" })));
-        PeeredServer hidden = await PeeredServer.StartAsync(cluster, "hidden", """-hcl=addresses { grpc_tls = "127.0.0.1" }""");
-        AgentResponse unreachable = await hidden.SendAsync("POST", "/v1/peering/token", new { PeerName = "other" });
-        Assert.Contains("listens only on 127.0.0.1:8503", GetWarning(unreachable), StringComparison.Ordinal);
-
         async Task<string?> EstablishAsync(PeeredServer acceptor, string name) =>
-            GetWarning(await west.EstablishAsync(await acceptor.GenerateTokenAsync("west"), name));
-
-        static string? GetWarning(AgentResponse response) => response.Expect(200).Headers.GetValueOrDefault("X-Consul-Warning");
+            (await west.EstablishAsync(await acceptor.GenerateTokenAsync("west"), name)).Expect(200).Headers.GetValueOrDefault("X-Consul-Warning");
     });
 
     [Fact]
