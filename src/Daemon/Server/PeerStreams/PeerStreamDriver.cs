@@ -100,7 +100,7 @@ internal sealed class PeerStreamDriver(
             if (_isDisplaced) _session.Stop(PeerEndReason.Replaced, new GrpcStatus(GrpcCode.Aborted, "the peer has opened another stream"));
             Receive(aborted.IsCancellationRequested);
             if (_hasStateChanged || _session.NeedsState) Observe();
-            _session.CheckTimeouts(context.Now);
+            _session.CheckProgress(context.Now);
             if (_session.End is null) await ImportAsync();
             if (_session.End is null && _write.IsCompleted) Send();
             Publish();

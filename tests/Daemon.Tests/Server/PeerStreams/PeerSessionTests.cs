@@ -128,7 +128,7 @@ public sealed class PeerSessionTests : IDisposable
             if (beat == 1) _peer.Send(new PeerMessage.Heartbeat());
             Assert.IsType<PeerMessage.Heartbeat>(Assert.Single(_peer.Run()));
             Assert.Null(_peer.PushList());
-            Session.CheckTimeouts(_peer.Now);
+            Session.CheckProgress(_peer.Now);
         }
 
         Assert.Equal((TimeSpan.FromSeconds(135), "heartbeat timeout"), (_peer.Now, Session.End!.Status.Message));
@@ -145,7 +145,7 @@ public sealed class PeerSessionTests : IDisposable
             _peer.Send(_peer.CreateResponse(PeerResourceType.Service, "web", SessionUnderTest.EncodeAll(CreateInstance("web", number))));
             _peer.Import();
             Assert.Equal($"web-{number}", Assert.Single(_local.Imported("peer", "web")).Service.Id);
-            Session.CheckTimeouts(_peer.Now);
+            Session.CheckProgress(_peer.Now);
         }
 
         Assert.Equal((TimeSpan.FromSeconds(135), "the peer has stopped reading the stream"), (_peer.Now, Session.End.Status.Message));

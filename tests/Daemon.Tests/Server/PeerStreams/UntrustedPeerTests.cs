@@ -63,6 +63,23 @@ public sealed class UntrustedPeerTests : IDisposable
     }
 
     [Theory]
+    [InlineData(PeerProblems.CountMax, false)]
+    [InlineData(PeerProblems.CountMax + 1, true)]
+    public void Stream_ends_instead_of_appearing_healthy_with_unreported_rejections(int rejected, bool ends)
+    {
+        SessionUnderTest peer = Connect("a");
+        for (int i = 0; i < rejected; i++) Assert.NotNull(peer.Push(PeerResourceType.Service, $"s{i}", content: [0x0a, 5]));
+        for (int i = 0; i < PeerProblems.CountMax; i++)
+        {
+            peer.Session.CheckProgress(peer.Now);
+            Assert.Null(peer.PushService($"s{i}", CreateInstance($"s{i}", 1)));
+        }
+
+        peer.Session.CheckProgress(peer.Now);
+        Assert.Equal(ends, peer.Session.End is not null);
+    }
+
+    [Theory]
     [InlineData("local.consul", "is the importer's own")]
     [InlineData("LOCAL.consul", "is the importer's own")]
     [InlineData("first.consul", "belongs to another peering")]

@@ -26,6 +26,9 @@ internal sealed class PeerImporter(PeerSessionOptions options, Action<PeerMessag
     private long _queuedWeight;
     private long _rejectedWeight;
     private bool _hasRound;
+
+    /// <summary>Whether a rejected resource is neither reported nor retried, because there were too many.</summary>
+    private bool _hasUntrackedRejection;
     private TimeSpan _resumeAt = TimeSpan.MinValue;
     private TimeSpan _retryAt;
 
@@ -39,6 +42,10 @@ internal sealed class PeerImporter(PeerSessionOptions options, Action<PeerMessag
 
     /// <summary>Whether no more messages should be read until a round has started.</summary>
     public bool IsFull => _queuedWeight >= QueuedMax;
+
+    /// <summary>Whether all known problems are solved, but only a new stream can show whether the untracked ones are.</summary>
+    public bool NeedsNewStream =>
+        _hasUntrackedRejection && Problems.All.Count == 0 && !_hasRound && _queue.Count == 0 && _rejected.Count == 0;
 
     /// <summary>When <see cref="StartRound"/> has work, unless another input comes first.</summary>
     public TimeSpan NextRoundAt => _hasRound || (_queue.Count == 0 && _rejected.Count == 0) ? TimeSpan.MaxValue
@@ -136,6 +143,7 @@ internal sealed class PeerImporter(PeerSessionOptions options, Action<PeerMessag
         var key = PeerResourceKey.Parse(response.Url, Cut(response.Id));
         DropRejected(key);
         Problems.Set(key, Describe(key, problem));
+        _hasUntrackedRejection |= !Problems.Contains(key);
         reply(new PeerMessage.Request(Cut(response.Url), Cut(response.Nonce), status));
     }
 
@@ -152,7 +160,12 @@ internal sealed class PeerImporter(PeerSessionOptions options, Action<PeerMessag
         Problems.Set(item.Key, Describe(item.Key, rejection));
         string url = PeerResourceKey.GetUrl(item.Key.Type);
         if (!item.IsRetry) reply(new PeerMessage.Request(url, item.Nonce, DescribeUpsert(url, item.Id, rejection)));
-        if (_rejectedWeight + item.Weight > RejectedMax) return;
+        if (_rejectedWeight + item.Weight > RejectedMax)
+        {
+            _hasUntrackedRejection |= !Problems.Contains(item.Key);
+            return;
+        }
+
         if (_rejected.Count == 0) _retryAt = now + RejectionBackoff;
         _rejected.Add(item.Key, item with { IsRetry = true });
         _rejectedWeight += item.Weight;

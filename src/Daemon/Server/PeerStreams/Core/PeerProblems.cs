@@ -18,6 +18,8 @@ internal sealed class PeerProblems
     /// <summary>Makes text from a peer safe to retain, log and print.</summary>
     public static string Shorten(string text) => TerminalText.Escape(text.Length > TextMax ? text[..TextMax] + "..." : text);
 
+    public bool Contains(PeerResourceKey key) => _problems.ContainsKey(key);
+
     public void Set(PeerResourceKey key, string problem)
     {
         problem = Shorten(problem);

@@ -124,12 +124,13 @@ internal sealed class PeerSession
         static TimeSpan Min(TimeSpan left, TimeSpan right) => left < right ? left : right;
     }
 
-    /// <summary>Ends the stream if the peer has stopped sending heartbeats or reading.</summary>
-    public void CheckTimeouts(TimeSpan now)
+    /// <summary>Ends the stream if the peer has stopped sending heartbeats or reading, or must send its resources again.</summary>
+    public void CheckProgress(TimeSpan now)
     {
         if (Importer.IsFull) _heardAt = now;
         if (now - _heardAt >= HeartbeatTimeout) Fail(GrpcCode.Unknown, "heartbeat timeout");
         else if (now - _nextHeartbeat >= HeartbeatTimeout) Fail(GrpcCode.Unknown, "the peer has stopped reading the stream");
+        else if (Importer.NeedsNewStream) Fail(GrpcCode.Unavailable, "the importer needs a new stream for the resources that it rejected");
     }
 
     /// <summary>Ends the session for a reason that only the driver knows. The first reason wins.</summary>
