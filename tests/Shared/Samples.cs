@@ -15,6 +15,9 @@ internal static class Samples
     private static readonly ulong s_seed =
         ulong.TryParse(Environment.GetEnvironmentVariable("CONSUL_FAST_TEST_SEED"), out ulong seed) ? seed : 1;
 
+    /// <summary>The seed for tests that draw their own random numbers.</summary>
+    public static int Seed => (int)s_seed;
+
     public static void Holds<T>(this Gen<T> inputs, Func<T, bool> property, int rounds = Rounds) =>
         inputs.Holds(input => Assert.True(property(input)), rounds);
 

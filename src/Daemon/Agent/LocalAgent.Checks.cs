@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Consul.Fast.Daemon.Agent.Local;
 using Consul.Fast.Daemon.Agent.Persistence;
 using Consul.Fast.Daemon.Checks;
 using Consul.Fast.Net;
@@ -130,6 +131,7 @@ internal sealed partial class LocalAgent
     /// </summary>
     private string? FindOwnerError(string checkId, string serviceId)
     {
+        if (LocalState.IsSerfCheck(checkId)) return DescribeReservedId(checkId);
         if (state.Check(checkId) is not { } check || check.ServiceId.Equals(serviceId, StringComparison.OrdinalIgnoreCase)) return null;
         return ServiceRegistration.FindSharedIdError(checkId, serviceId, check.ServiceId);
     }
@@ -187,6 +189,21 @@ internal sealed partial class LocalAgent
         if (state.Check(renamed) is null) logger.CheckRenamed(id, renamed, error ?? "another check of the service has this ID");
         return renamed;
     }
+
+    /// <summary>
+    /// Returns an error if a check in an API request has the ID of the leader's check, or of another owner's maintenance check. Such a
+    /// check could end the node's sessions, or keep its owner out of maintenance mode.
+    /// </summary>
+    public static string? FindReservedIdError(string checkId, string serviceId)
+    {
+        bool isMaintenance = checkId.Equals(NodeMaintenanceCheckId, StringComparison.OrdinalIgnoreCase)
+            || checkId.StartsWith(ServiceMaintenancePrefix, StringComparison.OrdinalIgnoreCase);
+        string own = serviceId.Length == 0 ? NodeMaintenanceCheckId : ServiceMaintenancePrefix + serviceId;
+        return LocalState.IsSerfCheck(checkId) || (isMaintenance && !checkId.Equals(own, StringComparison.OrdinalIgnoreCase))
+            ? DescribeReservedId(checkId) : null;
+    }
+
+    private static string DescribeReservedId(string checkId) => $"CheckID {GoText.Quote(checkId)} is reserved; choose another ID";
 
     /// <summary>Returns the error for a check whose service is not registered.</summary>
     public static string DescribeMissingService(string serviceId) => $"ServiceID {GoText.Quote(serviceId)} does not exist";

@@ -133,16 +133,15 @@ internal sealed partial class LocalAgent
         {
             PersistedCheck saved = found;
             string id = saved.Check.CheckId;
-            if (state.Check(id) is { } configured)
+            if (FindOwnerError(id, saved.Check.ServiceId) is not null)
             {
-                if (configured.ServiceId.Equals(saved.Check.ServiceId, StringComparison.OrdinalIgnoreCase))
-                {
-                    logger.CheckConfiguredToo(id);
-                    store!.DeleteCheck(id);
-                    continue;
-                }
-
                 saved = Rename(saved);
+            }
+            else if (state.Check(id) is not null)
+            {
+                logger.CheckConfiguredToo(id);
+                store!.DeleteCheck(id);
+                continue;
             }
 
             Restore(saved);
@@ -185,7 +184,7 @@ internal sealed partial class LocalAgent
             check with { Status = CheckStatus.Critical, Output = error }, null, saved.Token, saved.Source, persist: false);
     }
 
-    /// <summary>Renames a persisted check whose ID the configuration has assigned to another owner.</summary>
+    /// <summary>Renames a persisted check whose ID is reserved, or which the configuration has assigned to another owner.</summary>
     private PersistedCheck Rename(PersistedCheck saved)
     {
         string id = saved.Check.CheckId;

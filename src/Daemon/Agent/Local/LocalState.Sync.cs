@@ -26,8 +26,10 @@ internal readonly record struct LocalNode(SortedMap<string> Metadata, bool InSyn
 /// <summary>The part of the local state that anti-entropy uses.</summary>
 internal sealed partial class LocalState
 {
-    private const string ConsulServiceId = "consul";
-    private const string SerfCheckId = "serfHealth";
+    /// <summary>The IDs of the service and the check that the leader registers for a node.</summary>
+    public const string ConsulServiceId = "consul";
+
+    public const string SerfCheckId = "serfHealth";
 
     private bool _held;
 
@@ -128,6 +130,9 @@ internal sealed partial class LocalState
             return entry.Service!.Id;
         }
     }
+
+    /// <summary>Returns whether a check ID names the leader's check, which the agent must never write or remove.</summary>
+    public static bool IsSerfCheck(string checkId) => checkId.Equals(SerfCheckId, StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Whether a service that takes its tags from the catalog is waiting to be synced.</summary>
     public bool WantsTags

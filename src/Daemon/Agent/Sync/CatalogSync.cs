@@ -204,6 +204,8 @@ internal sealed class CatalogSync(
     {
         bool isRemoval = work.Action == SyncAction.Deregister;
         string? error = await WriteAsync(work).ConfigureAwait(false);
+        if (error is not null && RpcErrors.IsPermissionDenied(error) && await RemoveMovedChecksAsync(work).ConfigureAwait(false))
+            error = await WriteAsync(work).ConfigureAwait(false);
         if (error is null || !RpcErrors.IsAclDenied(error) || work.Token == tokens.Agent || !(isRemoval || work.IsCheck)) return error;
         // A token that still exists must have the permission itself to update a check.
         if (!isRemoval && !RpcErrors.IsTokenNotFound(error)) return error;
@@ -212,6 +214,29 @@ internal sealed class CatalogSync(
         return retried is null || CatalogRejection.IsOutage(retried) ? retried : error;
 
         Task<string?> WriteAsync(SyncWork attempt) => isRemoval ? DeregisterAsync(attempt) : RegisterAsync(attempt);
+    }
+
+    /// <summary>
+    /// Deregisters the catalog's checks whose IDs now belong to another service of this agent, because the new owner's token may not
+    /// replace them. Returns whether any check was removed. After an error, the caller reports the denial, and a full sync retries.
+    /// </summary>
+    private async Task<bool> RemoveMovedChecksAsync(SyncWork work)
+    {
+        if (work.Checks.Count == 0) return false;
+        NodeSpecificRequest request = ReadRequest(allowStale: false, CancellationToken.None);
+        RpcResult<IReadOnlyList<HealthCheck>> known = await services.CallAsync(HealthMethods.NodeChecks, request).ConfigureAwait(false);
+        if (known.Error is not null) return false;
+        bool hasRemoved = false;
+        foreach (HealthCheck remote in known.Value)
+        {
+            bool isMoved = work.Checks.Any(pending => pending.Check.CheckId.Equals(remote.CheckId, StringComparison.OrdinalIgnoreCase)
+                && !pending.Check.ServiceId.Equals(remote.ServiceId, StringComparison.OrdinalIgnoreCase));
+            if (!isMoved) continue;
+            DeregisterRequest removal = Deregistration(tokens.Agent) with { CheckId = remote.CheckId };
+            hasRemoved |= (await services.CallAsync(CatalogMethods.Deregister, removal).ConfigureAwait(false)).Error is null;
+        }
+
+        return hasRemoved;
     }
 
     /// <summary>Registers a check's service again, and then the check if it was not included in that request.</summary>
@@ -239,7 +264,7 @@ internal sealed class CatalogSync(
 
     private async Task<string?> DeregisterAsync(SyncWork work)
     {
-        var request = new DeregisterRequest { Datacenter = node.Datacenter, Node = node.Name, Token = work.Token };
+        DeregisterRequest request = Deregistration(work.Token);
         request = work.IsCheck ? request with { CheckId = work.Id } : request with { ServiceId = work.Id };
         string? error = (await services.CallAsync(CatalogMethods.Deregister, request).ConfigureAwait(false)).Error;
         if (error is not null && !CatalogRejection.IsUnknown(error)) return error;
@@ -263,6 +288,8 @@ internal sealed class CatalogSync(
         SkipNodeUpdate = sent.InSync,
         Token = token,
     };
+
+    private DeregisterRequest Deregistration(string token) => new() { Datacenter = node.Datacenter, Node = node.Name, Token = token };
 
     private string GetToken(SyncAction action, string own) =>
         own.Length > 0 ? own : action == SyncAction.Deregister ? tokens.Agent : tokens.User;

@@ -11,7 +11,7 @@ internal static class CoordinateMethods
     public static readonly WriteMethod<CoordinateUpdateRequest, bool> Update = new(
         "Coordinate.Update", RpcScheduling.Inline, CoordinateUpdateRequestCodec.Write, CoordinateUpdateRequestCodec.Read, ReplyForm.Empty)
     {
-        Access = new("node:write") { Allows = static (authorizer, request) => authorizer.MayWrite(AccessResource.Node, request.Node) },
+        Access = new("node:write") { IsByService = true },
         // Network coordinates are measurements that every agent keeps sending.
         Audit = null,
     };

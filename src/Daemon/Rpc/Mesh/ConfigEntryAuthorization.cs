@@ -62,15 +62,15 @@ internal static class ConfigEntryAuthorization
         _ => false,
     };
 
-    public static bool MayWrite(Authorizer authorizer, IConfigEntry entry) => s_rules.GetValueOrDefault(entry.EntryKind).Write switch
+    /// <param name="replaced">The stored entry that the write selects. Its name may differ in case, and then has other rules.</param>
+    public static bool MayWrite(Authorizer authorizer, IConfigEntry entry, IConfigEntry? replaced = null)
     {
-        WriteRule.Service => authorizer.MayWrite(AccessResource.Service, entry.Name),
-        WriteRule.ServiceAndTargets => authorizer.MayWrite(AccessResource.Service, entry.Name)
-            && ConfigEntryRules.OtherServices(entry).All(service => authorizer.MayRead(AccessResource.Service, service)),
-        WriteRule.Intention => authorizer.MayWrite(AccessResource.Intention, entry.Name),
-        WriteRule.Mesh => authorizer.MayWrite(AccessResource.Mesh),
-        _ => false,
-    };
+        WriteRule rule = s_rules.GetValueOrDefault(entry.EntryKind).Write;
+        return MayWrite(authorizer, rule, entry.Name)
+            && (replaced is null || MayWrite(authorizer, rule, replaced.Name))
+            && (rule != WriteRule.ServiceAndTargets
+                || ConfigEntryRules.OtherServices(entry).All(service => authorizer.MayRead(AccessResource.Service, service)));
+    }
 
     /// <summary>Names a permission that suffices to read all entries of a kind, for error messages.</summary>
     public static string DescribeRead(string kind) => s_rules.GetValueOrDefault(kind).Read switch
@@ -83,4 +83,12 @@ internal static class ConfigEntryAuthorization
     public static IReadOnlyList<IConfigEntry> Shown(ReplyFilter filter, IReadOnlyList<IConfigEntry> entries) => filter.Keep(
         entries, static (filter, entry) => MayRead(filter.Authorizer, entry.EntryKind, entry.Name), "config entry",
         static entry => entry.Name);
+
+    private static bool MayWrite(Authorizer authorizer, WriteRule rule, string name) => rule switch
+    {
+        WriteRule.Service or WriteRule.ServiceAndTargets => authorizer.MayWrite(AccessResource.Service, name),
+        WriteRule.Intention => authorizer.MayWrite(AccessResource.Intention, name),
+        WriteRule.Mesh => authorizer.MayWrite(AccessResource.Mesh),
+        _ => false,
+    };
 }

@@ -6,11 +6,13 @@ using Consul.Fast.Storage.State;
 namespace Consul.Fast.Daemon.Server.Acl;
 
 /// <summary>
-/// Authorizes a transaction's operations and filters its results. Services and checks are authorized against their actual service or node,
+/// Authorizes a transaction's operations and filters its results. Catalog records and sessions are authorized against their stored owner,
 /// which the request may misstate or omit.
 /// </summary>
 internal readonly struct TxnAuthorization(Authorizer authorizer, ClusterState state, IReadOnlyList<TxnOp> ops)
 {
+    private CatalogAuthorization Catalog => new(authorizer, state);
+
     /// <summary>Returns whether the operation is allowed. Reads are always allowed, and their results are filtered.</summary>
     public bool Allows(TxnOp op) => ReferenceEquals(authorizer, Authorizer.ManageAll) || MayRun(op);
 
@@ -38,10 +40,10 @@ internal readonly struct TxnAuthorization(Authorizer authorizer, ClusterState st
     private bool MayRun(TxnOp op) => op switch
     {
         { Kv: { } kv } => MayRun(kv),
-        { Node: { Verb: not KvsOp.Get } node } => authorizer.MayWrite(AccessResource.Node, node.Node.Name),
+        { Node: { Verb: not KvsOp.Get } node } => MayRun(node),
         { Service: { Verb: not KvsOp.Get } service } => MayRun(service),
         { Check: { Verb: not KvsOp.Get } check } => MayRun(check),
-        { Session: { } session } => authorizer.MayWrite(AccessResource.Session, session.Session.Node),
+        { Session: { } session } => MayRun(session),
         _ => true,
     };
 
@@ -53,42 +55,40 @@ internal readonly struct TxnAuthorization(Authorizer authorizer, ClusterState st
         _ => authorizer.MayWriteKey(kv.DirEnt.Key),
     };
 
-    private bool MayRun(TxnServiceOp op)
-    {
-        NodeService? stored = state.NodeService(op.Node, op.Service.Id);
-        bool deletes = op.Verb.StartsWith("delete", StringComparison.Ordinal);
-        return deletes && stored is not null
-            ? authorizer.MayWrite(AccessResource.Service, stored.Service)
-            : CatalogAuthorization.MayWrite(authorizer, op.Service, stored);
-    }
+    private bool MayRun(TxnNodeOp op) =>
+        Catalog.MayWriteNode(op.Node.Name) && (IsDelete(op.Verb) || Catalog.MayTakeNodeId(op.Node.Id, op.Node.Name));
+
+    private bool MayRun(TxnServiceOp op) => IsDelete(op.Verb) && state.NodeService(op.Node, op.Service.Id) is { } stored
+        ? authorizer.MayWrite(AccessResource.Service, stored.Service)
+        : Catalog.MayWriteService(op.Node, op.Service);
 
     private bool MayRun(TxnCheckOp op)
     {
         HealthCheck check = op.Check;
         HealthCheck? stored = state.NodeCheck(check.Node, check.CheckId);
-        if (stored is not null && !MayWrite(stored.Node, stored.ServiceId.Length == 0 ? null : stored.ServiceName)) return false;
-        if (stored is not null && op.Verb.StartsWith("delete", StringComparison.Ordinal)) return true;
-        return MayWrite(check.Node, check.ServiceId.Length == 0 ? null : GetName(check));
+        if (stored is not null && !Catalog.MayWriteCheck(stored)) return false;
+        if (stored is not null && IsDelete(op.Verb)) return true;
+        return Catalog.MayWriteCheck(FindWrittenService(check) is { } written ? check with { ServiceName = written.Service } : check);
     }
 
-    private bool MayWrite(string node, string? service) =>
-        service is null ? authorizer.MayWrite(AccessResource.Node, node) : authorizer.MayWrite(AccessResource.Service, service);
+    /// <summary>Deleting an unknown session fails, so the node in the request only decides which error the caller gets.</summary>
+    private bool MayRun(TxnSessionOp op) =>
+        authorizer.MayWrite(AccessResource.Session, (state.Session(op.Session.Id, watches: null).Value ?? op.Session).Node);
 
-    /// <summary>
-    /// Returns the name of the check's service, from this transaction or the state store. If neither has the service, the check operation
-    /// will fail.
-    /// </summary>
-    private string GetName(HealthCheck check)
+    /// <summary>Returns the check's service if this transaction writes it. That operation has its own ACL check.</summary>
+    private NodeService? FindWrittenService(HealthCheck check)
     {
         foreach (TxnOp op in ops)
         {
-            if (op.Service is { Verb: not KvsOp.Get } made && made.Service.Id == check.ServiceId
-                && made.Node.Equals(check.Node, StringComparison.OrdinalIgnoreCase))
+            if (op.Service is { Verb: not KvsOp.Get } write && write.Service.Id == check.ServiceId
+                && write.Node.Equals(check.Node, StringComparison.OrdinalIgnoreCase))
             {
-                return made.Service.Service;
+                return write.Service;
             }
         }
 
-        return state.NodeService(check.Node, check.ServiceId)?.Service ?? check.ServiceName;
+        return null;
     }
+
+    private static bool IsDelete(string verb) => verb.StartsWith("delete", StringComparison.Ordinal);
 }

@@ -58,7 +58,7 @@ internal readonly record struct IntentionChange(IntentionMutation? Mutation, str
 
     private static IntentionChange Create(ClusterState state, Authorizer authorizer, Intention intention, GoTime now)
     {
-        if (!IntentionAuthorization.MayWrite(authorizer, intention)) return Reject(AccessErrors.PermissionDenied);
+        if (!MayWrite(state, authorizer, intention)) return Reject(AccessErrors.PermissionDenied);
         if (intention.Id.Length > 0) return Reject("ID must be empty when creating a new intention");
         string id;
         do id = Guid.NewGuid().ToString();
@@ -92,8 +92,8 @@ internal readonly record struct IntentionChange(IntentionMutation? Mutation, str
     private static IntentionChange Upsert(ClusterState state, Authorizer authorizer, Intention intention)
     {
         if (intention.Id.Length > 0) return Reject("ID must not be specified");
-        if (!IntentionAuthorization.MayWrite(authorizer, intention)) return Reject(AccessErrors.PermissionDenied);
-        IConfigEntry? entry = state.ConfigEntry(ConfigEntryKinds.ServiceIntentions, intention.DestinationName, watches: null).Value;
+        if (!MayWrite(state, authorizer, intention)) return Reject(AccessErrors.PermissionDenied);
+        IConfigEntry? entry = FindEntry(state, intention);
         if (intention.Meta is { Count: > 0 } meta)
         {
             // Meta belongs to the whole config entry. A client that read it with an intention may send it back unchanged.
@@ -110,7 +110,7 @@ internal readonly record struct IntentionChange(IntentionMutation? Mutation, str
 
     private static IntentionChange Delete(ClusterState state, Authorizer authorizer, Intention intention)
     {
-        if (!IntentionAuthorization.MayWrite(authorizer, intention)) return Reject(AccessErrors.PermissionDenied);
+        if (!MayWrite(state, authorizer, intention)) return Reject(AccessErrors.PermissionDenied);
         var missing = new List<string>();
         if (intention.SourceName.Length == 0) missing.Add("SourceName is missing");
         if (intention.DestinationName.Length == 0) missing.Add("DestinationName is missing");
@@ -128,6 +128,14 @@ internal readonly record struct IntentionChange(IntentionMutation? Mutation, str
             ? new IntentionChange(new IntentionMutation(id, ServiceName.None, ServiceName.None, Value: null), id)
             : Reject(AccessErrors.PermissionDenied);
     }
+
+    /// <summary>The destination selects its entry in any case, so the caller also needs permission on the stored name.</summary>
+    private static bool MayWrite(ClusterState state, Authorizer authorizer, Intention intention) =>
+        IntentionAuthorization.MayWrite(authorizer, intention)
+        && (FindEntry(state, intention) is not { } stored || ConfigEntryAuthorization.MayWrite(authorizer, stored));
+
+    private static IConfigEntry? FindEntry(ClusterState state, Intention intention) =>
+        state.ConfigEntry(ConfigEntryKinds.ServiceIntentions, intention.DestinationName, watches: null).Value;
 
     private static IntentionMutation Named(Intention intention, SourceIntention? value) =>
         new(Id: "", new ServiceName(intention.DestinationName), new ServiceName(intention.SourceName), value);

@@ -38,6 +38,6 @@ internal static class ServerServices
         new StatusService(server).AddTo(table);
         operators.AddTo(table);
         new InternalService(server, queries, events, keyrings).AddTo(table);
-        new CoordinateService(queries, coordinates, wan).AddTo(table);
+        new CoordinateService(server, queries, coordinates, wan).AddTo(table);
     }
 }

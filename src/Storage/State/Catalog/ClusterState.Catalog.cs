@@ -18,11 +18,22 @@ public sealed partial class ClusterState
     }
 
     /// <summary>Finds a node by name, or else by an unambiguous ID prefix of at least two hex digits.</summary>
-    public Node? FindNode(string nameOrIdPrefix)
+    public Node? FindNode(string nameOrIdPrefix) => FindNodeByName(nameOrIdPrefix) ?? FindNodeByIdPrefix(nameOrIdPrefix);
+
+    /// <summary>Returns the node that a write to this name selects. Names are case-insensitive.</summary>
+    public Node? FindNodeByName(string name)
     {
         var key = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
-        key.AddLower(nameOrIdPrefix);
-        return Tables.Nodes.Get(key.Span) ?? FindNodeById(nameOrIdPrefix);
+        key.AddLower(name);
+        return Tables.Nodes.Get(key.Span);
+    }
+
+    /// <summary>Returns the node that a write with this ID selects, whatever its name.</summary>
+    public Node? FindNodeById(string id)
+    {
+        var key = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
+        key.AddUuid(id);
+        return Tables.NodesById.Get(key.Span) is { } row ? Tables.Nodes.Get(row) : null;
     }
 
     /// <summary>
@@ -77,7 +88,7 @@ public sealed partial class ClusterState
         return Tables.Services.Get(key.Span);
     }
 
-    private Node? FindNodeById(string prefix)
+    private Node? FindNodeByIdPrefix(string prefix)
     {
         if (prefix.Length < MinIdPrefix) return null;
         // IDs are matched by whole bytes, so an odd trailing digit is ignored.

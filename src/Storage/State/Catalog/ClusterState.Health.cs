@@ -137,11 +137,4 @@ public sealed partial class ClusterState
         scope.AddScope(service);
         return ToList(Tables.ChecksByService.WithPrefix(scope.Span));
     }
-
-    private Node? FindNodeByName(string name)
-    {
-        var key = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
-        key.AddLower(name);
-        return Tables.Nodes.Get(key.Span);
-    }
 }

@@ -81,16 +81,16 @@ internal sealed class AgentChecksEndpoint(LocalAgent agent, AgentAuthorization a
             return;
         }
 
-        string? problem = check!.Name.Length == 0 ? "Missing check name"
+        string checkId = check!.CheckId.Length > 0 ? check.CheckId : check.Name;
+        string? problem = check.Name.Length == 0 ? "Missing check name"
             : check.Status.Length > 0 && !AgentRequests.IsStatus(check.Status) ? "Bad check status"
-            : AgentRequests.ValidateCheck(check);
+            : AgentRequests.ValidateCheck(check) ?? LocalAgent.FindReservedIdError(checkId, check.ServiceId);
         if (problem is not null)
         {
             exchange.Text(StatusCodes.Status400BadRequest, problem);
             return;
         }
 
-        string checkId = check.CheckId.Length > 0 ? check.CheckId : check.Name;
         exchange.Audit?.Add("register", "check", checkId);
         string? rejection = await agent.Changes.RunAsync(() =>
             LocalEntryAuthorization.AuthorizeCheck(caller, checkId, check.ServiceId, agent.State)

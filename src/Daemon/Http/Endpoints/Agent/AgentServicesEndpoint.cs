@@ -176,6 +176,7 @@ internal sealed class AgentServicesEndpoint(LocalAgent agent, string datacenter,
         if (DefinitionRules.FindWeightsError(definition.Weights) is { } weights) return $"Invalid Weights: {weights}";
         if (ServiceMeta.Check(definition.Kind, definition.Meta) is { } meta) return $"Invalid Service Meta: {meta}";
         if (ServiceKindRules.Check(ServiceConversion.ToServiceWithSidecar(definition)) is { } mesh) return mesh;
+        if (FindReservedIdError(definition) is { } reserved) return reserved;
         foreach (CheckType check in definition.AllChecks)
         {
             if (AgentRequests.ValidateCheck(check) is { } error) return error;
@@ -186,5 +187,13 @@ internal sealed class AgentServicesEndpoint(LocalAgent agent, string datacenter,
         }
 
         return null;
+    }
+
+    private static string? FindReservedIdError(ServiceDefinition definition)
+    {
+        IEnumerable<CheckType> checks = ServiceRegistration.GetChecks(definition);
+        if (definition.Connect?.SidecarService is { } sidecar) checks = checks.Concat(ServiceRegistration.GetChecks(sidecar));
+        return checks.Select(static check => LocalAgent.FindReservedIdError(check.CheckId, check.ServiceId))
+            .FirstOrDefault(static error => error is not null);
     }
 }

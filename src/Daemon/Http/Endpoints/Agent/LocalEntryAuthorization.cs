@@ -19,6 +19,10 @@ internal static class LocalEntryAuthorization
         if (!authorizer.MayWrite(AccessResource.Service, service.Service)) return MissingService(service.Service);
         if (state.Service(service.Id) is { } replaced && !authorizer.MayWrite(AccessResource.Service, replaced.Service))
             return MissingService(service.Service);
+        // A server's own service is only in the catalog. Deregistering a local service with its ID would remove it with the agent token.
+        if (service.Id.Equals(LocalState.ConsulServiceId, StringComparison.OrdinalIgnoreCase)
+            && !authorizer.MayWrite(AccessResource.Service, LocalState.ConsulServiceId))
+            return MissingService(LocalState.ConsulServiceId);
         string destination = service.Kind == ServiceKinds.ConnectProxy ? service.Proxy.DestinationServiceName : "";
         return destination.Length == 0 || authorizer.MayWrite(AccessResource.Service, destination) ? null : MissingService(destination);
     }

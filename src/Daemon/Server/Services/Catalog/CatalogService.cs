@@ -73,7 +73,8 @@ internal sealed class CatalogService
     private async ValueTask<RpcResult<bool>> RegisterAsync(RegisterRequest request, ResolvedToken caller)
     {
         long start = Stopwatch.GetTimestamp();
-        if ((Prepare(ref request) ?? CatalogAuthorization.Authorize(caller.Authorizer, request, _server)) is { } error)
+        var authorization = new CatalogAuthorization(caller.Authorizer, _server.Store.Current);
+        if ((Prepare(ref request) ?? authorization.Authorize(ref request, _server.Datacenter)) is { } error)
             return RpcResult<bool>.Fail(error);
         RpcResult<bool> outcome = Outcome(await _commands.ProposeAsync(request));
         _registered.RecordSince(start);
@@ -85,7 +86,7 @@ internal sealed class CatalogService
     {
         long start = Stopwatch.GetTimestamp();
         if (request.Node.Length == 0) return RpcResult<bool>.Fail(NodeMissing);
-        if (CatalogAuthorization.Authorize(caller.Authorizer, request, _server.Store.Current) is { } rejection)
+        if (new CatalogAuthorization(caller.Authorizer, _server.Store.Current).Authorize(request) is { } rejection)
         {
             // The service or check is unknown to a retry whose first attempt removed it.
             return !RpcErrors.IsPermissionDenied(rejection) && _commands.FindResult(request) is { } first

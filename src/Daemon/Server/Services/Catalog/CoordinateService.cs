@@ -1,7 +1,9 @@
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Datacenters;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Daemon.Server.Acl;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
 using Consul.Fast.Storage.Watches;
@@ -12,7 +14,7 @@ namespace Consul.Fast.Daemon.Server.Services;
 /// The <c>Coordinate</c> RPC endpoint, which accepts network coordinate updates from agents and lists the coordinates of nodes. Thread
 /// safe.
 /// </summary>
-internal sealed class CoordinateService(BlockingQuery queries, CoordinateBatcher updates, WanMap wan)
+internal sealed class CoordinateService(IServerContext server, BlockingQuery queries, CoordinateBatcher updates, WanMap wan)
 {
     /// <summary>The dimensionality that all nodes use. Coordinates with a different dimensionality are incompatible.</summary>
     private const int Dimensions = 8;
@@ -23,7 +25,7 @@ internal sealed class CoordinateService(BlockingQuery queries, CoordinateBatcher
         .Serve(CoordinateMethods.ListNodes, ListNodesAsync)
         .Serve(CoordinateMethods.Node, NodeAsync);
 
-    private ValueTask<RpcResult<bool>> UpdateAsync(CoordinateUpdateRequest request) => new(Update(request));
+    private ValueTask<RpcResult<bool>> UpdateAsync(CoordinateUpdateRequest request, ResolvedToken caller) => new(Update(request, caller));
 
     private async ValueTask<RpcResult<IReadOnlyList<DatacenterMap>>> ListDatacentersAsync() =>
         RpcResult<IReadOnlyList<DatacenterMap>>.Ok(await wan.MapsAsync());
@@ -48,8 +50,10 @@ internal sealed class CoordinateService(BlockingQuery queries, CoordinateBatcher
         },
         BlockingQuery.AlwaysShort);
 
-    private RpcResult<bool> Update(CoordinateUpdateRequest request)
+    private RpcResult<bool> Update(CoordinateUpdateRequest request, ResolvedToken caller)
     {
+        if (!new CatalogAuthorization(caller.Authorizer, server.Store.Current).MayWriteNode(request.Node))
+            return RpcResult<bool>.Fail(AccessErrors.PermissionDenied);
         if (request.Point is not { IsValid: true } point) return RpcResult<bool>.Fail("invalid coordinate");
         if (point.Vec?.Count != Dimensions) return RpcResult<bool>.Fail("incompatible coordinate");
         updates.Add(new Coordinate(request.Node, request.Segment, point));

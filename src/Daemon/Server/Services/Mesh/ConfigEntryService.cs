@@ -67,7 +67,7 @@ internal sealed class ConfigEntryService(IServerContext server, BlockingQuery qu
             entry = ConfigEntryRules.WithoutEmptyHeaders(entry);
         if (ConfigEntryRules.Check(entry) is { } error) return Reject(entry, error);
         foreach (string warning in ConfigEntryRules.Warnings(entry)) ConfigEntryLog.Warning(logger, warning);
-        if (!ConfigEntryAuthorization.MayWrite(authorizer, entry)) return Deny(entry);
+        if (!ConfigEntryAuthorization.MayWrite(authorizer, entry, Stored(entry))) return Deny(entry);
         if ((SubsetFilters.Check(entry) ?? CheckPermissive(entry)) is { } invalid) return Reject(entry, invalid);
         if (EnvoyEntryRules.Check(entry, Stored(entry)) is { } unusable) return Reject(entry, unusable);
         if (CheckExports(entry, proposed: entry) is { } unexportable) return RpcResult<bool>.Fail(unexportable);
@@ -84,7 +84,7 @@ internal sealed class ConfigEntryService(IServerContext server, BlockingQuery qu
         if (IntentionGate.FindError(server, request.Entry.EntryKind) is { } closed) return RpcResult<bool>.Fail(closed);
         if (CheckName(request.Entry) is { } wrongName) return RpcResult<bool>.Fail(wrongName);
         IConfigEntry entry = ConfigEntryRules.Normalize(request.Entry);
-        if (!ConfigEntryAuthorization.MayWrite(authorizer, entry)) return Deny(entry);
+        if (!ConfigEntryAuthorization.MayWrite(authorizer, entry, Stored(entry))) return Deny(entry);
         bool isConditional = request.Op == ConfigEntryRequest.DeleteCas;
         if (Stored(entry) is not { } stored || (isConditional && stored.ModifyIndex != entry.ModifyIndex))
             return await commands.SkipAsync(attempt, false);

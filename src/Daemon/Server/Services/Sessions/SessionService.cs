@@ -4,6 +4,7 @@ using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Daemon.Server.Acl;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Storage.Commands;
@@ -46,8 +47,11 @@ internal sealed class SessionService(
             if ((node = FindNode(request)) is null) return SkipDestroy(request);
         }
 
-        if (!caller.Authorizer.MayWrite(AccessResource.Session, node)) return RpcResult<string>.Fail(AccessErrors.PermissionDenied);
         bool create = request.Op == SessionRequest.Create;
+        bool isAllowed = create
+            ? new CatalogAuthorization(caller.Authorizer, server.Store.Current).MayWriteNode(node, AccessResource.Session)
+            : caller.Authorizer.MayWrite(AccessResource.Session, node);
+        if (!isAllowed) return RpcResult<string>.Fail(AccessErrors.PermissionDenied);
         if (create) request = request with { Session = Complete(request.Session) };
         ProposalResult result = await commands.ProposeAsync(request);
         _applied.RecordSince(start);
