@@ -22,6 +22,7 @@ acl {
   enabled                  = true
   default_policy           = "deny"
   enable_token_persistence = true
+  restrict_escape_hatches  = true
 }
 
 telemetry {

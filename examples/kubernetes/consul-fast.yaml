@@ -22,8 +22,9 @@ data:
     ports { https = 8501 }
 
     acl {
-      enabled        = true
-      default_policy = "deny"
+      enabled                 = true
+      default_policy          = "deny"
+      restrict_escape_hatches = true
     }
 
     autopilot { min_quorum = 3 }

@@ -29,6 +29,9 @@ internal sealed record LoadedConfig(
 /// </summary>
 internal static class ConfigLoader
 {
+    private const string HelmWarning = "api_version is not set, but the Helm chart's controllers need \"1.21\": "
+        + "set it in server.extraConfig and client.extraConfig, as examples/helm/values.yaml does";
+
     /// <summary>
     /// Keys that determine the agent's place in the cluster, so falling back from an empty value to the default gets a warning.
     /// </summary>
@@ -80,6 +83,7 @@ internal static class ConfigLoader
         if (config.ApiVersion.RejectsUnknownConfigFormat && skipped.Find(paths.Contains) is { } named)
             throw new ConfigException($"file {named} has unknown extension; rename it to end in .hcl or .json, or set -config-format");
         warnings.AddRange(builder.Warnings);
+        if (variables.IsHelmImage && !input.DefinitionsOnly && merged["api_version"] is null) warnings.Add(HelmWarning);
         warnings.AddRange(EssentialKeys.Where(key => merged[key] is null && sources.Exists(source => source[key] is ""))
             .Select(static key => $"{key} is empty and is treated as unset"));
         IReadOnlyList<string> enterprise = KeysByEffect.Find(merged, KeyEffect.Enterprise);

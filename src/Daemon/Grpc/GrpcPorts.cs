@@ -24,7 +24,7 @@ internal readonly record struct OpenGrpcPorts(int Plaintext, int Tls)
 /// </summary>
 internal sealed class GrpcPorts(AgentConfig config, GrpcHost host, TimerWheel timers, ILogger logger) : IAsyncDisposable
 {
-    /// <summary>The lowest connection limit per client address. All proxies on a host may connect from the same address.</summary>
+    /// <summary>The lowest default connection limit per client address. All proxies on a host may connect from the same address.</summary>
     internal const int ConnectionLimitMin = 4096;
 
     /// <summary>The limit of concurrent streams per connection, as in Consul.</summary>
@@ -84,8 +84,8 @@ internal sealed class GrpcPorts(AgentConfig config, GrpcHost host, TimerWheel ti
         foreach (TcpAcceptor acceptor in _acceptors) await acceptor.DisposeAsync();
     }
 
-    private static int GetConnectionLimit(AgentConfig config) =>
-        config.Limits.RpcMaxConnectionsPerClient is > 0 and int limit ? Math.Max(limit, ConnectionLimitMin) : 0;
+    private static int GetConnectionLimit(AgentConfig config) => config.Limits.GrpcMaxConnectionsPerClient
+        ?? (config.Limits.RpcMaxConnectionsPerClient is > 0 and int limit ? Math.Max(limit, ConnectionLimitMin) : 0);
 
     /// <summary>A server issues any service's certificate to the callers of a port that verifies no client, unless ACLs deny it.</summary>
     private void WarnIfExposed(string key, IEnumerable<ListenAddress> addresses)

@@ -32,8 +32,8 @@ internal sealed class HttpServer : IAsyncDisposable
     private const int StreamsMax = 250;
 
     /// <summary>
-    /// Clients may keep connections open indefinitely. Kestrel's own infinite timeout overflows when converted to nanoseconds and closes
-    /// every connection at the next tick, so this is just a very long timeout.
+    /// By default, clients may keep connections open indefinitely. Kestrel's own infinite timeout overflows when converted to nanoseconds
+    /// and closes every connection at the next tick, so this is just a very long timeout.
     /// </summary>
     private static readonly TimeSpan NoTimeout = TimeSpan.FromDays(3650);
 
@@ -162,8 +162,8 @@ internal sealed class HttpServer : IAsyncDisposable
         server.Limits.MaxRequestBodySize = null;
         server.Limits.MinRequestBodyDataRate = null;
         server.Limits.MinResponseDataRate = null;
-        server.Limits.KeepAliveTimeout = NoTimeout;
-        server.Limits.RequestHeadersTimeout = NoTimeout;
+        server.Limits.KeepAliveTimeout = _options.Http.IdleTimeout ?? NoTimeout;
+        server.Limits.RequestHeadersTimeout = _options.Http.ReadHeaderTimeout;
         server.Limits.Http2.MaxStreamsPerConnection = StreamsMax;
         server.Limits.Http2.MaxRequestHeaderFieldSize = head;
         server.ConfigureEndpointDefaults(listeners.Add);

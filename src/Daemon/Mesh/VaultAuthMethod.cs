@@ -23,6 +23,8 @@ internal sealed class VaultAuthMethod
 
     public string MountPath { get; }
 
+    public bool IsKubernetes => _type == "kubernetes";
+
     /// <summary>The login's fields that are read from files, each with its file's path.</summary>
     public IReadOnlyList<(string Field, string Path)> Files => _type switch
     {

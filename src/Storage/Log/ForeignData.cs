@@ -3,8 +3,13 @@ namespace Consul.Fast.Storage.Log;
 /// <summary>Detects Raft data written by HashiCorp Consul, which uses the same directory but a different format.</summary>
 public static class ForeignData
 {
+    /// <summary>A file in the data directory that only servers of Consul 1.15.3 and later write.</summary>
+    public const string ServerMetadataFile = "server_metadata.json";
+
+    private const string WriteAheadLog = "wal";
+
     /// <summary>Consul's log store: a database file or, in newer versions, a directory.</summary>
-    private static readonly string[] Logs = ["raft.db", "wal"];
+    private static readonly string[] Logs = ["raft.db", WriteAheadLog];
 
     /// <summary>The state file in a Consul snapshot.</summary>
     private const string SnapshotState = "state.bin";
@@ -21,6 +26,10 @@ public static class ForeignData
         string[] snapshots = Directory.GetFiles(directory, SnapshotState, Readable);
         return Logs.Select(name => Path.Combine(directory, name)).FirstOrDefault(Path.Exists) ?? snapshots.FirstOrDefault();
     }
+
+    /// <summary>Returns whether a Consul server's files show that its version is later than 1.14. Not every such server has them.</summary>
+    public static bool IsOfNewerConsul(string dataDirectory, string raftDirectory) =>
+        File.Exists(Path.Combine(dataDirectory, ServerMetadataFile)) || Directory.Exists(Path.Combine(raftDirectory, WriteAheadLog));
 
     private static bool HoldsLog(string directory)
     {

@@ -55,6 +55,8 @@ public sealed class KeyTableTests
         ["dns_config.service_ttl"] = "{\"web\":\"7s\"}",
         ["node_id"] = "\"82161e1c-f6ee-10f4-4995-173320092809\"",
         ["auto_encrypt.ip_san"] = "[\"10.0.0.9\"]",
+        ["connect.virtual_ip_cidr_v4"] = "\"240.0.0.0/4\"",
+        ["http_config.idle_timeout"] = "\"1m\"",
         ["connect.ca_provider"] = "\"consul\"",
         ["ui_config.dashboard_url_templates"] = "{\"service\":\"http://zz/{{Service.Name}}\"}",
         ["ui_config.metrics_provider_options_json"] = "\"{}\"",

@@ -25,6 +25,8 @@ internal sealed class HttpTestServer : IAsyncDisposable
 
     public HttpServer Server => _server;
 
+    public bool IsEncrypted { get; private init; }
+
     public IPEndPoint EndPoint => (IPEndPoint)_server.EndPoints[0];
 
     public static async Task<HttpTestServer> StartAsync(
@@ -38,7 +40,7 @@ internal sealed class HttpTestServer : IAsyncDisposable
             options = options with { Listeners = [new HttpListenAddress { EndPoint = new IPEndPoint(IPAddress.Loopback, 0) }] };
         var server = new HttpServer(routes, options, logger ?? NullLogger.Instance, tls);
         await server.StartAsync();
-        var test = new HttpTestServer(server);
+        var test = new HttpTestServer(server) { IsEncrypted = options.Listeners[0].IsEncrypted };
         if (server.EndPoints[0] is IPEndPoint endPoint) test.Client.BaseAddress = new Uri($"http://{endPoint}");
         return test;
     }

@@ -80,7 +80,20 @@ public sealed class RoutingTests : IAsyncLifetime
             Assert.Null(response.Header("Location"));
         }
 
-        Assert.Equal(301, (await _server.GetRawAsync(target)).Status);
+        Assert.Equal(name.StartsWith("..", StringComparison.Ordinal) ? 400 : 301, (await _server.GetRawAsync(target)).Status);
+    }
+
+    [Theory]
+    [InlineData("/v1/kv/../agent/self", "/v1/kv/")]
+    [InlineData("/v1/kv/%2e%2e%2fagent%2fself", "/v1/kv/")]
+    [InlineData("/v1/kv/app/..x/../../../agent/self", "/v1/kv/")]
+    [InlineData("//v1/./kv//../../ui/", "/v1/kv/")]
+    [InlineData("/v1/agent/check/pass/../../self", "/v1/agent/check/pass/")]
+    public async Task Read_is_not_redirected_out_of_its_route(string target, string route)
+    {
+        RawResponse response = await _server.GetRawAsync(target);
+        Assert.Equal((400, null), (response.Status, response.Header("Location")));
+        Assert.EndsWith($"its \"..\" parts must not leave {route}", response.Body, StringComparison.Ordinal);
     }
 
     [Theory]

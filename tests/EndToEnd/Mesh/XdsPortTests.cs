@@ -43,6 +43,17 @@ public sealed class XdsPortTests : IDisposable
     }
 
     [Fact]
+    public async Task Configured_connection_limit_replaces_the_default()
+    {
+        Agent server = await _cluster.ServerAsync("s1", $$"""{{Proxy}},"limits":{"grpc_max_conns_per_client":1}""", $"-grpc-port={_port}");
+        using var admitted = new DeltaClient(new AdsTarget(_port), "web-sidecar-proxy");
+        await admitted.FollowAsync();
+        using var excess = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        await excess.ConnectAsync(IPAddress.Loopback, _port);
+        await Until.True(() => server.Output.Contains("too many connections from this source"), "the connection is rejected");
+    }
+
+    [Fact]
     public async Task With_https_a_server_serves_xds_over_tls_and_its_other_methods_also_in_plaintext()
     {
         using var ca = new TestCa();

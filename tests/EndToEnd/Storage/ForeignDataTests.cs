@@ -12,6 +12,7 @@ public sealed class ForeignDataTests
     [InlineData(Database, Database)]
     [InlineData(Database, Database, Snapshot, "node-id")]
     [InlineData("raft/wal/wal-meta.db", "raft/wal/wal-meta.db")]
+    [InlineData(Database, Database, "server_metadata.json")]
     [InlineData(Snapshot, Snapshot)]
     // An earlier Consul.Fast version was started on the directory and left its version file.
     [InlineData(Database, Database, Snapshot, "raft/version")]
@@ -30,8 +31,10 @@ public sealed class ForeignDataTests
         Assert.Equal(1, await agent.WaitForExit());
         Assert.Contains(Path.Combine(data, named.Replace("/wal-meta.db", "", StringComparison.Ordinal)), agent.Output.Text);
         Assert.Contains("consul snapshot save", agent.Output.Text);
-        Assert.Contains("Do not restore a snapshot then, because that would roll back", agent.Output.Text);
-        Assert.Contains("consul-fast snapshot restore", agent.Output.Text);
+        Assert.Contains("-restore=backup.snap", agent.Output.Text);
+        bool isReplaceable = files is not (["raft/wal/wal-meta.db"] or [_, "server_metadata.json"]);
+        Assert.Equal(isReplaceable, agent.Output.Contains("Do not restore a snapshot then, because that would roll back"));
+        Assert.Equal(isReplaceable, agent.Output.Contains("consul-fast snapshot restore"));
         Assert.Equal(before, Describe(data));
     }
 

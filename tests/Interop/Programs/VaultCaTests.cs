@@ -112,38 +112,42 @@ public sealed class VaultCaTests : IDisposable
     public async Task Tokens_are_renewed_replaced_and_never_disclosed()
     {
         string periodic = await PrepareAsync();
-        ClusterAgent server = _lab.StartServer(11, $"{Single} {UseVault("dc1", periodic)}");
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        string secretId = await EnableAuthMethodsAsync(key);
+        // The API accepts these files because the server's own configuration names them.
+        (string roleFile, string secretFile) = (_lab.Program.WriteFile("role", "the-role"), _lab.Program.WriteFile("secret", secretId));
+        string method = $$"""auth_method { type = "approle" params { role_id_file_path = "{{roleFile}}" secret_id_file_path = "{{secretFile}}" } }""";
+        ClusterAgent server = _lab.StartServer(11, $"{Single} {UseVault("dc1", "", method)}");
         await _lab.WaitUntilSignsAsync(server);
         string expiring = await _lab.CreateTokenAsync(maxTtl: "6s");
         (await ConfigureAsync(server, "root", "dc1", new { Token = expiring })).Expect(200);
         await WaitForHealthAsync(server, "CAError", "the Vault token has expired; configure a new token");
         await _lab.Programs.WaitAsync(async () => (await _lab.RequestLeafAsync(server)).Text.Contains("invalid token", StringComparison.Ordinal), "an error");
 
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         using Socket reviews = ServeTokenReviews();
         string jwt = CreateJwt(key);
-        string secretId = await EnableAuthMethodsAsync(key);
-        string jwtFile = server.Program.WriteFile("jwt", jwt + "\n");
-        var approle = new { role_id_file_path = server.Program.WriteFile("role", "the-role"), secret_id_file_path = server.Program.WriteFile("secret", secretId) };
-        object[] logins =
+        (object Login, string Secret)[] logins =
         [
-            new { AuthMethod = new { Type = "jwt", Params = new { role = "ca", path = jwtFile } } },
-            new { auth_method = new { type = "kubernetes", mount_path = "k8s", @params = new { role = "ca", token_path = jwtFile } } },
-            new
+            (new { AuthMethod = new { Type = "jwt", Params = new { role = "ca", path = secretFile } } }, jwt),
+            (new { auth_method = new { type = "kubernetes", mount_path = "k8s", @params = new { role = "ca", token_path = secretFile } } }, jwt),
+            (new
             {
                 AuthMethod = new { Type = "cert" }, Address = TlsAddress, CAFile = _lab.CaFile, TLSServerName = "vault.test",
                 _lab.Programs.CertFile, _lab.Programs.KeyFile,
-            },
-            new { AuthMethod = new { Type = "approle", Params = approle } },
+            }, ""),
+            (new { AuthMethod = new { Type = "approle", Params = new { role_id_file_path = roleFile, secret_id_file_path = secretFile } } }, secretId),
         ];
-        foreach (object login in logins)
+        foreach ((object login, string secret) in logins)
         {
+            await File.WriteAllTextAsync(secretFile, secret + "\n");
             (await ConfigureAsync(server, "root", "dc1", login)).Expect(200);
             await _lab.AssertSignsAsync(server);
         }
 
         // The tokens of the AppRole have a maximum TTL of 4 s.
-        await _lab.Programs.WaitAsync(() => Task.FromResult(server.Program.Log.Split("logged in to Vault: mount=approle").Length > 3), "two more logins");
+        int CountLogins() => server.Program.Log.Split("logged in to Vault: mount=approle").Length;
+        int earlier = CountLogins();
+        await _lab.Programs.WaitAsync(() => Task.FromResult(CountLogins() >= earlier + 2), "two more logins");
         await _lab.WaitUntilSignsAsync(server);
         AgentResponse untrusted = await ConfigureAsync(server, "root", "dc1", new { Token = periodic, Address = TlsAddress });
         Assert.Contains("certificate signed by unknown authority", untrusted.Text, StringComparison.Ordinal);
@@ -184,10 +188,10 @@ public sealed class VaultCaTests : IDisposable
         await _lab.WaitUntilSignsAsync(server, before);
     }
 
-    private static string UseVault(string intermediate, string token) => $$"""
+    private static string UseVault(string intermediate, string token, string authMethod = "") => $$"""
         connect {
           ca_provider = "vault"
-          ca_config { address = "{{Address}}" token = "{{token}}" root_pki_path = "root" intermediate_pki_path = "{{intermediate}}" }
+          ca_config { address = "{{Address}}" token = "{{token}}" root_pki_path = "root" intermediate_pki_path = "{{intermediate}}" {{authMethod}} }
         }
         """;
 

@@ -83,7 +83,7 @@ internal sealed record AgentConfigText(ClusterDescription Cluster, string Datace
         acl {
           enabled                  = true
           default_policy           = "deny"
-          enable_token_persistence = true
+          enable_token_persistence = true{{(Cluster.RestrictsEscapeHatches ? "\n  restrict_escape_hatches  = true" : "")}}
           tokens {
             # Registers this node.
             agent = "{{host.AgentToken}}"

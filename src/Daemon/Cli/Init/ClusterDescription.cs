@@ -10,11 +10,17 @@ namespace Consul.Fast.Daemon.Cli.Init;
 /// <param name="HasAudit">Whether new hosts get an audit log.</param>
 internal sealed record ClusterDescription(IReadOnlyList<DatacenterDescription> Datacenters, bool HasAudit)
 {
+    /// <summary>Whether hosts get <c>acl.restrict_escape_hatches</c>. The hosts of an earlier version's cluster may not know it.</summary>
+    public bool RestrictsEscapeHatches { get; init; } = true;
+
     public DatacenterDescription Primary => Datacenters[0];
 
     /// <exception cref="UnexpectedShapeException">The JSON does not describe a cluster.</exception>
     public static ClusterDescription Read(JsonElement root) =>
-        new([DatacenterDescription.Read(root), .. root.Items("Secondaries").Select(DatacenterDescription.Read)], root.Flag("Audit"));
+        new([DatacenterDescription.Read(root), .. root.Items("Secondaries").Select(DatacenterDescription.Read)], root.Flag("Audit"))
+        {
+            RestrictsEscapeHatches = root.Flag("RestrictEscapeHatches"),
+        };
 
     /// <param name="name">Empty for the primary datacenter.</param>
     /// <exception cref="CommandException">The cluster has no such datacenter.</exception>
@@ -36,6 +42,7 @@ internal sealed record ClusterDescription(IReadOnlyList<DatacenterDescription> D
         writer.WriteStartObject();
         Primary.WriteFields(writer);
         writer.WriteBoolean("Audit", HasAudit);
+        writer.WriteBoolean("RestrictEscapeHatches", RestrictsEscapeHatches);
         writer.WriteStartArray("Secondaries");
         foreach (DatacenterDescription secondary in Datacenters.Skip(1))
         {

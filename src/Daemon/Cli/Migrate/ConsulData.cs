@@ -1,4 +1,6 @@
+using Consul.Fast.Daemon.Files;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Storage.Log;
 
 namespace Consul.Fast.Daemon.Cli.Migrate;
 
@@ -11,7 +13,6 @@ internal sealed class ConsulData
     public const string WanKeyringFile = "serf/remote.keyring";
 
     private const string SerfSnapshotFile = "serf/local.snapshot";
-    private const string ServerMetadataFile = "server_metadata.json";
 
     private readonly SortedDictionary<string, byte[]> _files = new(StringComparer.Ordinal);
 
@@ -43,13 +44,13 @@ internal sealed class ConsulData
     /// <exception cref="CommandException">The target is unsuitable or cannot be written. Nothing was copied.</exception>
     public int CopyTo(string target)
     {
-        string source = ResolveLinks(Root) + Path.DirectorySeparatorChar;
+        string source = Access(Root, SymbolicLinks.Resolve) + Path.DirectorySeparatorChar;
         var copies = new NewFiles();
         int count = 0;
         foreach ((string name, byte[] content) in _files)
         {
             string path = Path.Combine(target, name);
-            if (ResolveLinks(path).StartsWith(source, StringComparison.Ordinal))
+            if (Access(path, SymbolicLinks.Resolve).StartsWith(source, StringComparison.Ordinal))
                 throw new CommandException($"-copy-to must be outside Consul's data directory {Root}. Nothing was copied.");
             if (!Path.Exists(path))
             {
@@ -75,7 +76,7 @@ internal sealed class ConsulData
             string name = Path.Combine(directory, Path.GetFileName(path));
             if (name is "serf" or "services" or "services/configs" or "checks" or "checks/state") ReadDirectory(name);
             else if (name == SerfSnapshotFile) IsMember = HasMembers(Access(path, File.ReadAllLines));
-            else if (name == ServerMetadataFile) HasServerMetadata = true;
+            else if (name == ForeignData.ServerMetadataFile) HasServerMetadata = true;
             else if (IsPortable(name) && !Directory.Exists(path)) _files[name] = Access(path, File.ReadAllBytes);
         }
     }
@@ -86,16 +87,6 @@ internal sealed class ConsulData
     private static bool HasMembers(string[] snapshot) =>
         Array.FindLastIndex(snapshot, static line => line.StartsWith("alive: ", StringComparison.Ordinal))
         > Array.LastIndexOf(snapshot, "leave");
-
-    /// <summary>Returns an absolute path without symbolic links. The path need not exist.</summary>
-    private static string ResolveLinks(string path)
-    {
-        path = Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
-        if (Path.GetDirectoryName(path) is not { } parent) return path;
-        path = Path.Combine(ResolveLinks(parent), Path.GetFileName(path));
-        return new FileInfo(path).LinkTarget is null ? path
-            : ResolveLinks(Access(path, static link => File.ResolveLinkTarget(link, returnFinalTarget: true)!.FullName));
-    }
 
     private static T Access<T>(string path, Func<string, T> read)
     {

@@ -27,6 +27,7 @@ internal sealed class AclBuilder(ConfigReader reader)
         EnableKeyListPolicy = reader.Flag(reader.Choose("acl.enable_key_list_policy", "acl_enable_key_list_policy")),
         EnableTokenPersistence = reader.Flag("acl.enable_token_persistence"),
         EnableTokenReplication = reader.Flag(reader.Choose("acl.enable_token_replication", "enable_acl_replication")),
+        RestrictEscapeHatches = reader.Flag("acl.restrict_escape_hatches"),
         InitialAgentTokens = reader.StringMap("acl.initial_tokens.agent"),
         InitialDnsTokens = reader.StringMap("acl.initial_tokens.dns"),
         Tokens = new AclTokens

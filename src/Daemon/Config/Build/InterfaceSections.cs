@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Config.Schema;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
@@ -11,12 +12,19 @@ namespace Consul.Fast.Daemon.Config.Build;
 internal static class InterfaceSections
 {
     private const int DnsPort = 53;
+    private const string GrpcConnectionsKey = "limits.grpc_max_conns_per_client";
+
+    /// <summary>The longest timeout that a timer of the runtime accepts is about 49 days.</summary>
+    private static readonly TimeSpan s_timeoutMax = TimeSpan.FromDays(49);
 
     public static HttpConfig Http(ConfigReader reader, AddressConfig addresses) => new()
     {
         AllowWriteFrom = reader.Cidrs("http_config.allow_write_http_from", static errors => $"allow_write_http_from: {errors[0]}"),
         BlockEndpoints = reader.Strings("http_config.block_endpoints"),
         MaxHeaderBytes = reader.Explicit.Int("http_config.max_header_bytes"),
+        ReadHeaderTimeout = ReadTimeout(reader, "http_config.read_header_timeout")
+            ?? KeyDefaults.Duration("http_config.read_header_timeout"),
+        IdleTimeout = ReadTimeout(reader, "http_config.idle_timeout"),
         ResponseHeaders = [.. reader.StringMap("http_config.response_headers")],
         UseCache = reader.Flag("http_config.use_cache"),
         DiscoveryMaxStale = reader.Duration("discovery_max_stale"),
@@ -79,6 +87,7 @@ internal static class InterfaceSections
             HttpsHandshakeTimeout = reader.Duration("limits.https_handshake_timeout"),
             RpcHandshakeTimeout = reader.Duration("limits.rpc_handshake_timeout"),
             RpcMaxConnectionsPerClient = reader.Int("limits.rpc_max_conns_per_client"),
+            GrpcMaxConnectionsPerClient = reader.Has(GrpcConnectionsKey) ? reader.Int(GrpcConnectionsKey) : null,
             RpcClientTimeout = LaterSettings.ReadDuration(reader, "limits.rpc_client_timeout") ?? version.DefaultRpcClientTimeout,
             RpcRate = reader.Float("limits.rpc_rate"),
             RpcMaxBurst = reader.Int("limits.rpc_max_burst"),
@@ -93,6 +102,9 @@ internal static class InterfaceSections
             CacheEntryFetchMaxBurst = burst,
         };
     }
+
+    private static TimeSpan? ReadTimeout(ConfigReader reader, string key) =>
+        LaterSettings.ReadDuration(reader, key) is var timeout && timeout > s_timeoutMax ? s_timeoutMax : timeout;
 
     private static PeeringLimits GetPeeringLimits(ConfigReader reader)
     {

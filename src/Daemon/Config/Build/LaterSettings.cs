@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Config.Build;
@@ -17,6 +18,7 @@ internal static class LaterSettings
         ("limits.rpc_client_timeout", TimeSpan.Zero), ("raft_logstore.verification.interval", TimeSpan.Zero),
         ("performance.grpc_keepalive_interval", TimeSpan.FromSeconds(1)), ("performance.grpc_keepalive_timeout", TimeSpan.FromSeconds(1)),
         ("server_rejoin_age_max", TimeSpan.FromHours(6)),
+        ("http_config.read_header_timeout", TimeSpan.FromSeconds(1)), ("http_config.idle_timeout", TimeSpan.FromSeconds(10)),
     ];
 
     /// <summary>Reads a duration that has a minimum. Returns null if it is unset or invalid; <see cref="Check"/> warns then.</summary>
@@ -47,6 +49,9 @@ internal static class LaterSettings
         if (segment > SegmentMegabytesMax) throw new ConfigException($"{Segment} cannot be greater than {SegmentMegabytesMax} (1GiB)");
         if (reader.Text("locality.zone").Length > 0 && reader.Text("locality.region").Length == 0)
             throw new ConfigException("locality is invalid: zone cannot be set without region");
+        // Ignoring another range would give services addresses that their hosts do not redirect to the proxy.
+        if (reader.Text("connect.virtual_ip_cidr_v4") is not ("" or Unsupported.VirtualIpRange))
+            throw new ConfigException($"connect.virtual_ip_cidr_v4 is {Unsupported.OtherVirtualIps}");
         // Only warn: agents with such files must keep starting.
         foreach ((string key, TimeSpan least) in s_durations.Where(each => reader.Has(each.Key)))
         {

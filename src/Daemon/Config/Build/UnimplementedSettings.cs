@@ -35,6 +35,8 @@ internal static class UnimplementedSettings
     {
         // True matches this agent's behavior.
         "telemetry.retry_failed_connection" => !reader.Flag(key.Path),
+        // False asks for a validation that this agent lacks, and true is for keys that it may still reject.
+        "disable_kv_key_validation" => true,
         // Both protocol versions are supported.
         "protocol" => false,
         _ => key.Type != KeyType.Bool || reader.Flag(key.Path),

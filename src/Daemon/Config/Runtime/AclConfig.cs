@@ -30,6 +30,9 @@ internal sealed record AclConfig
 
     public bool EnableTokenReplication { get; init; }
 
+    /// <summary>Whether Envoy's escape hatches need <c>mesh:write</c>. Otherwise their use without it is only logged.</summary>
+    public bool RestrictEscapeHatches { get; init; }
+
     public AclTokens Tokens { get; init; } = new();
 
     /// <summary>The secrets of the agent tokens that a new cluster starts with, by node name.</summary>

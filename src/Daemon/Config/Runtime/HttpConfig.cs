@@ -16,6 +16,12 @@ internal sealed record HttpConfig
     /// <summary>Maximum size of the request headers in bytes; 0 if unset, which selects the default.</summary>
     public int MaxHeaderBytes { get; init; }
 
+    /// <summary>How long a client may take to send the head of a request.</summary>
+    public TimeSpan ReadHeaderTimeout { get; init; } = KeyDefaults.Duration("http_config.read_header_timeout");
+
+    /// <summary>How long a connection may wait for its next request; null for no limit.</summary>
+    public TimeSpan? IdleTimeout { get; init; }
+
     /// <summary>Headers added to every response, sorted by name.</summary>
     public IReadOnlyList<KeyValuePair<string, string>> ResponseHeaders { get; init; } = [];
 

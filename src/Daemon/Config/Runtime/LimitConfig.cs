@@ -14,6 +14,9 @@ internal sealed record LimitConfig
 
     public int RpcMaxConnectionsPerClient { get; init; } = KeyDefaults.Int("limits.rpc_max_conns_per_client");
 
+    /// <summary>Maximum connections per client address across the gRPC ports; 0 for no limit, and null for the built-in limit.</summary>
+    public int? GrpcMaxConnectionsPerClient { get; init; }
+
     /// <summary>The timeout of a client agent's non-blocking RPCs; zero for none.</summary>
     public TimeSpan RpcClientTimeout { get; init; }
 

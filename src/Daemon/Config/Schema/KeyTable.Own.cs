@@ -11,6 +11,9 @@ internal static partial class KeyTable
             Description: "Maps node names to secret IDs. Each token gets the node identity of its node."),
         new("acl.initial_tokens.dns", KeyType.StringMap,
             Description: "Maps node names to secret IDs. Each token gets the policy `agent-dns`, which reads all nodes and services."),
+        new("acl.restrict_escape_hatches", KeyType.Bool, Default: false,
+            Description: "Requires `mesh:write` for [Envoy escape hatches](mesh.md#escape-hatches). Set it on all agents. "
+                + "Written by `init`."),
         new("api_version", KeyType.String, Default: "1.10",
             Description: "The Consul version to behave as where [versions conflict](compatibility.md#api-version): `1.10` or `1.21`."),
         new("auto_renew", KeyType.Block, Description: "[Renews the agent's certificate](../operate/certificates.md). Written by `init`."),

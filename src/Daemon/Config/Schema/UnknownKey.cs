@@ -36,7 +36,10 @@ internal static class UnknownKey
         ["grpc.verify_server_hostname"] = OnlyServers,
         ["https.verify_server_hostname"] = OnlyServers,
         ["check.os_service"] = Unsupported.OsService,
-        ["service.ports"] = Unsupported.SeveralPorts,
+        ["connect.virtual_ip_cidr_v6"] = Unsupported.OtherVirtualIps,
+        ["service.ai"] = Unsupported.Enterprise,
+        ["proxy.local_service_ports"] = Unsupported.Enterprise,
+        ["upstreams.destination_port"] = Unsupported.Enterprise,
         ["tls.http"] = Nomad,
         ["tls.rpc"] = Nomad,
         ["tls.verify_https_client"] = Nomad,
@@ -53,6 +56,7 @@ internal static class UnknownKey
         string owner = isCheck ? "check" : block.Find("enable_tag_override") is not null ? "service" : block.Name;
         string path = owner.Length == 0 ? name : $"{owner}.{name}";
         if (s_removedKeys.TryGetValue(path, out string? replacement)) return replacement;
+        if (name == "tls_ecdh_curves") return "not supported; without it, the TLS library selects the key exchange groups";
         if (value is ConfigObject && block.Name is "service" or "check") return $"write name = \"{name}\" inside the block instead";
         if (SpellingSuggestion.To(name, block.Children.Select(static child => child.Name)) is { } near) return $"did you mean {near}?";
         string[] elsewhere = [.. KeyTable.All().Where(key => key.Name == name && !key.Path.Contains('[', StringComparison.Ordinal))

@@ -23,11 +23,16 @@ internal sealed class EnvironmentSource(IReadOnlyDictionary<string, string> vari
     /// <summary>Read by cloud auto-join; not a configuration key.</summary>
     public const string ServiceAccountFolder = Prefix + "K8S_SERVICE_ACCOUNT_DIR";
 
+    /// <summary>Set to <c>helm</c> by the entry point of the image for HashiCorp's Helm chart; not a configuration key.</summary>
+    public const string Image = Prefix + "IMAGE";
+
     /// <summary>The recognized variable names.</summary>
     private readonly HashSet<string> _known = new(
         new[] { "config-file", "config-dir", "config-format", "hcl", "dev" }.Select(Variable)
-            .Append(ServiceAccountFolder).Append(CurrentPlatform.Variable),
+            .Append(ServiceAccountFolder).Append(Image).Append(CurrentPlatform.Variable),
         StringComparer.Ordinal);
+
+    public bool IsHelmImage => Find(Image) == "helm";
 
     /// <summary>Returns the files and directories named by variables, in load order.</summary>
     public IReadOnlyList<string> ConfigFiles() => [.. GetFiles(Variable("config-file")), .. GetFiles(Variable("config-dir"))];
@@ -64,7 +69,7 @@ internal sealed class EnvironmentSource(IReadOnlyDictionary<string, string> vari
         .Where(name => name.StartsWith(Prefix, StringComparison.Ordinal) && !_known.Contains(name)).Order(StringComparer.Ordinal);
 
     /// <summary>Returns a warning for each unrecognized variable, with a suggested name. Call after <see cref="Read"/>.</summary>
-    public IEnumerable<string> Remarks() => Unknown().Select(name =>
+    public IEnumerable<string> Remarks() => Unknown().Where(name => !ServiceLinks.Matches(name, variables[name])).Select(name =>
     {
         IEnumerable<string> known = _known.Order(StringComparer.Ordinal).Select(static known => known[Prefix.Length..]);
         string? near = SpellingSuggestion.To(name[Prefix.Length..], known);
@@ -110,7 +115,8 @@ internal sealed class EnvironmentSource(IReadOnlyDictionary<string, string> vari
     private static bool HasDedicatedPath(ConfigKey key) =>
         !key.Path.Contains("[]", StringComparison.Ordinal) && !key.Path.Contains('<', StringComparison.Ordinal);
 
-    private string? Find(string variable) => variables.GetValueOrDefault(variable) is { Length: > 0 } text ? text : null;
+    private string? Find(string variable) =>
+        variables.GetValueOrDefault(variable) is { Length: > 0 } text && !ServiceLinks.IsAddress(variable, text) ? text : null;
 
     private static object? Parse(string variable, string text, KeyType type)
     {

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Consul.Fast.Daemon.Envoy.EscapeHatches;
 using Consul.Fast.Daemon.Envoy.Peers;
+using Consul.Fast.Storage.ConfigEntries;
 
 namespace Consul.Fast.Daemon.Envoy.Common;
 
@@ -38,6 +39,18 @@ internal static class ConnectionManagers
 
     /// <summary>Replaces <c>x-forwarded-client-cert</c> with the client's certificate, so that the next proxy can trust it.</summary>
     public static JsonObject WithOnlyClientCertificate(this JsonObject filter) => ForwardClientCertificate(filter, "SANITIZE_SET");
+
+    /// <summary>Without normalization, a request for <c>/x/../admin</c> would avoid an intention or a route for <c>/admin</c>.</summary>
+    /// <param name="manager">The settings of a connection manager.</param>
+    public static void NormalizeRequests(JsonNode manager, MeshConfigEntry? mesh)
+    {
+        RequestNormalizationMeshConfig settings = mesh?.Http?.Incoming?.RequestNormalization ?? new();
+        manager["normalize_path"] = !settings.InsecureDisablePathNormalization;
+        if (settings.MergeSlashes) manager["merge_slashes"] = true;
+        if (settings.PathWithEscapedSlashesAction is { Length: > 0 } slashes) manager["path_with_escaped_slashes_action"] = slashes;
+        if (settings.HeadersWithUnderscoresAction is { Length: > 0 } underscores)
+            (manager["common_http_protocol_options"] ??= new JsonObject())["headers_with_underscores_action"] = underscores;
+    }
 
     private static JsonObject ForwardClientCertificate(JsonObject filter, string mode)
     {

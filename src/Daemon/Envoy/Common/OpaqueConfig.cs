@@ -16,6 +16,9 @@ internal sealed class OpaqueConfig(FreeMap? map, Action<string> warn, string pat
 
     public IEnumerable<string> Keys => map?.Pairs.Select(static pair => pair.Key) ?? [];
 
+    public static bool IsSameKey(string left, string right) =>
+        WithoutUnderscores(left).Equals(WithoutUnderscores(right), StringComparison.OrdinalIgnoreCase);
+
     /// <returns>Empty if the key is unset.</returns>
     public string Text(string key) => Find(key) switch
     {
@@ -62,8 +65,7 @@ internal sealed class OpaqueConfig(FreeMap? map, Action<string> warn, string pat
     {
         if (map is null) return null;
         if (map.Pairs.TryGetValue(key, out object? exact)) return exact;
-        string wanted = WithoutUnderscores(key);
-        return map.Pairs.FirstOrDefault(pair => WithoutUnderscores(pair.Key).Equals(wanted, StringComparison.OrdinalIgnoreCase)).Value;
+        return map.Pairs.FirstOrDefault(pair => IsSameKey(pair.Key, key)).Value;
     }
 
     private static string WithoutUnderscores(string key) => key.Replace("_", "", StringComparison.Ordinal);

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Consul.Fast.Daemon.Envoy.Common;
 using Consul.Fast.Daemon.Envoy.Jwt;
 using Consul.Fast.Daemon.Envoy.Resources;
 using Consul.Fast.Daemon.Envoy.Schema;
@@ -67,17 +68,7 @@ internal sealed class IntentionEnforcer(IMeshSnapshot snapshot, InboundAccess ac
                 Insert(upgrade, "filters", filters.Select(static filter => filter.DeepClone().AsObject()));
         }
 
-        NormalizeRequests(manager, mesh?.Http?.Incoming?.RequestNormalization ?? new());
-    }
-
-    /// <summary>Without normalization, a request for <c>/x/../admin</c> would avoid a rule for <c>/admin</c>.</summary>
-    private static void NormalizeRequests(JsonObject manager, RequestNormalizationMeshConfig settings)
-    {
-        manager["normalize_path"] = !settings.InsecureDisablePathNormalization;
-        if (settings.MergeSlashes) manager["merge_slashes"] = true;
-        if (settings.PathWithEscapedSlashesAction is { Length: > 0 } slashes) manager["path_with_escaped_slashes_action"] = slashes;
-        if (settings.HeadersWithUnderscoresAction is { Length: > 0 } underscores)
-            (manager["common_http_protocol_options"] ??= new JsonObject())["headers_with_underscores_action"] = underscores;
+        ConnectionManagers.NormalizeRequests(manager, mesh);
     }
 
     /// <summary>As in Consul, only the gRPC filters stay ahead of RBAC, so that they also count and translate denied requests.</summary>

@@ -12,7 +12,9 @@ namespace Consul.Fast.Daemon.Http;
 /// treats a body that arrives together with the end as truncated, even if the client has only closed its sending side.
 /// </summary>
 /// <param name="ended">Canceled when the client has closed its sending side or the whole connection.</param>
-internal sealed class Http1Reader(PipeReader input, CancellationToken ended) : PipeReader, IValueTaskSource<ReadResult>
+/// <param name="deadline">Times a request head that Kestrel has not been given yet.</param>
+internal sealed class Http1Reader(PipeReader input, RequestDeadline? deadline, CancellationToken ended)
+    : PipeReader, IValueTaskSource<ReadResult>
 {
     private const long Unknown = -1;
 
@@ -37,6 +39,7 @@ internal sealed class Http1Reader(PipeReader input, CancellationToken ended) : P
     public void BeginRequest(IHeaderDictionary headers)
     {
         _isInRequest = true;
+        deadline?.Clear();
         // Only HTTP/1.1 clients send chunks, so the request that follows a chunked body is not inspected.
         _bytesBeforeHead = headers.TransferEncoding.Count > 0 ? Unknown : headers.ContentLength ?? 0;
     }
@@ -125,6 +128,7 @@ internal sealed class Http1Reader(PipeReader input, CancellationToken ended) : P
             bool isInspected = Http10Request.TryAddLength(buffer, out byte[]? head, out SequencePosition end);
             if (!isInspected && !read.IsCompleted && !read.IsCanceled)
             {
+                deadline?.AwaitHead();
                 input.AdvanceTo(buffer.Start, buffer.End);
                 result = default;
                 return false;

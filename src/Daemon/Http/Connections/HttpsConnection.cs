@@ -142,7 +142,7 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
     {
         IDuplexPipe unread = new DuplexPipe(_input.Reader, new HttpsWriter(PipeWriter.Create(Decrypted, s_output), this));
         if (!Unread.IsEmpty) unread = new ResumedTransport(Unread, unread);
-        Http1Reader? http1 = IsHttp2 ? null : new Http1Reader(unread.Input, _inputEnded.Token);
+        Http1Reader? http1 = IsHttp2 ? null : new Http1Reader(unread.Input, Deadline, _inputEnded.Token);
         var transport = new FairTransport(http1 ?? unread.Input, unread.Output, Socket);
         Features.Set(http1);
         Features.Set(transport.Rejections);

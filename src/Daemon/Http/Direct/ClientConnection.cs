@@ -1,6 +1,7 @@
 using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
+using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Net.Transport;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
@@ -46,6 +47,9 @@ internal abstract class ClientConnection(Socket socket) : ConnectionContext
     /// <summary>The poller that already watches the socket, or null.</summary>
     public SocketPoller? Poller { get; protected set; }
 
+    /// <summary>Null until the connection is admitted, and for HTTP/2.</summary>
+    public RequestDeadline? Deadline { get; private set; }
+
     protected Socket Socket => socket;
 
     /// <summary>Whether <see cref="Transport"/> has been created.</summary>
@@ -63,6 +67,13 @@ internal abstract class ClientConnection(Socket socket) : ConnectionContext
         return true;
     }
 
+    /// <summary>Starts the timeout for the first request of an HTTP/1 connection.</summary>
+    public void StartDeadline(HttpConfig config)
+    {
+        Deadline = new RequestDeadline(socket, config, TimeProvider.System);
+        Deadline.AwaitHead();
+    }
+
     /// <summary>Creates the input and output of the fast path. Called at most once.</summary>
     /// <param name="poller">The poller for the socket; <see cref="Poller"/> if that is set.</param>
     public abstract (IRequestSource Source, ResponseWriter Output) OpenDirect(SocketPoller poller);
@@ -70,6 +81,12 @@ internal abstract class ClientConnection(Socket socket) : ConnectionContext
     public override void Abort(ConnectionAbortedException abortReason) => Abort();
 
     public abstract override void Abort();
+
+    public override ValueTask DisposeAsync()
+    {
+        Deadline?.Dispose();
+        return base.DisposeAsync();
+    }
 
     /// <summary>Creates the transport that Kestrel uses, which starts with <see cref="Unread"/>.</summary>
     protected abstract IDuplexPipe HandOver();

@@ -51,7 +51,7 @@ internal sealed class DirectConnection(Socket socket, SocketConnectionContextFac
         _inner = transports.Create(Socket);
         Features.Set(_inner.Features.Get<IMemoryPoolFeature>());
         IDuplexPipe unread = Unread.IsEmpty ? _inner.Transport : new ResumedTransport(Unread, _inner.Transport);
-        var input = new Http1Reader(unread.Input, _inner.ConnectionClosed);
+        var input = new Http1Reader(unread.Input, Deadline, _inner.ConnectionClosed);
         var transport = new FairTransport(input, unread.Output, Socket);
         Features.Set(input);
         Features.Set(transport.Rejections);

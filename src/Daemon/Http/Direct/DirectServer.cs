@@ -41,7 +41,9 @@ internal sealed class DirectServer(
         {
             if (await AdmitAsync(connection))
             {
-                bool needsKestrel = _pollers.Length == 0 || connection is HttpsConnection { IsHttp2: true };
+                bool isHttp2 = connection is HttpsConnection { IsHttp2: true };
+                if (!isHttp2) connection.StartDeadline(application.Options.Http);
+                bool needsKestrel = _pollers.Length == 0 || isHttp2;
                 if (!needsKestrel && (session = TryAdd(connection)) is not null && !await session.RespondToAllAsync())
                     (needsKestrel, connection.Unread) = (true, session.Unread.ToArray());
                 else if (session is not null) await session.StreamAsync();

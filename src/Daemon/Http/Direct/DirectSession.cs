@@ -70,6 +70,7 @@ internal sealed class DirectSession
         for (int turns = 0; !_isAborted;)
         {
             HeadKind kind = ReadHead();
+            if (kind == HeadKind.Plain) _connection.Deadline?.Clear();
             if (kind == HeadKind.Plain && _input.Count >= Head.WholeLength)
             {
                 HttpExchange context = Begin(parked);
@@ -94,6 +95,8 @@ internal sealed class DirectSession
 
             await ResponseBatch.SendAsync(_output);
             if (!await FlushAsync()) return true;
+            if (_input.Count == 0) _connection.Deadline?.AwaitNextRequest();
+            else if (kind != HeadKind.Plain) _connection.Deadline?.AwaitHead();
             if (kind == HeadKind.Special) return false;
             if (kind == HeadKind.Plain) _input.Reserve(Head.WholeLength);
             else if (!_input.TryFreeSpaceForHead()) return false;

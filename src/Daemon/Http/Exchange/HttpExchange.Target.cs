@@ -28,7 +28,7 @@ internal sealed partial class HttpExchange
             }
 
             if (!TryDecodePath(path, out byte[]? asNamed)) return false;
-            if (asNamed is not null && IsWrite && RejectUncleanName(routes, asNamed)) return false;
+            if (asNamed is not null && ((IsWrite && RejectUncleanName(routes, asNamed)) || RejectOtherRoute(routes, asNamed))) return false;
             if (routes.LacksSlash(PathChars))
             {
                 Redirect(UrlPath.Escape(_decoded) + "/");
@@ -70,6 +70,22 @@ internal sealed partial class HttpExchange
         Text(
             StatusCodes.Status400BadRequest,
             $"Invalid name {name}: a name in a path must not begin with \"/\" or have an empty, \".\" or \"..\" part");
+        return true;
+    }
+
+    /// <summary>
+    /// Rejects a name whose <c>..</c> segments lead out of its route. An application that builds names from its input would otherwise be
+    /// redirected to any other endpoint, with its token.
+    /// </summary>
+    private bool RejectOtherRoute(RouteTable routes, ReadOnlySpan<byte> path)
+    {
+        int parent = path.IndexOf("/.."u8);
+        if (parent < 0) return false;
+        byte[] start = path[..(parent + 1)].ToArray();
+        string before = Encoding.Latin1.GetString(start, 0, UrlPath.Clean(start));
+        if (routes.Match(before) is not { IsPrefix: true, IsApi: true } route) return false;
+        if ($"{PathChars}/".StartsWith(route.Pattern, StringComparison.Ordinal)) return false;
+        Text(StatusCodes.Status400BadRequest, $"Invalid path {GoText.Quote(path)}: its \"..\" parts must not leave {route.Pattern}");
         return true;
     }
 

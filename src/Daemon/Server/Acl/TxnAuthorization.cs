@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Envoy.EscapeHatches;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
@@ -9,7 +10,8 @@ namespace Consul.Fast.Daemon.Server.Acl;
 /// Authorizes a transaction's operations and filters its results. Catalog records and sessions are authorized against their stored owner,
 /// which the request may misstate or omit.
 /// </summary>
-internal readonly struct TxnAuthorization(Authorizer authorizer, ClusterState state, IReadOnlyList<TxnOp> ops)
+internal readonly struct TxnAuthorization(
+    Authorizer authorizer, ClusterState state, IReadOnlyList<TxnOp> ops, EscapeHatchAuthorization escapeHatches)
 {
     private CatalogAuthorization Catalog => new(authorizer, state);
 
@@ -18,7 +20,8 @@ internal readonly struct TxnAuthorization(Authorizer authorizer, ClusterState st
 
     /// <summary>Returns the error for a denied operation, which names the missing permission.</summary>
     public string Explain(TxnOp op, ResolvedToken caller) => Denial.Evaluate(
-        caller, (state, ops, op), static (recording, txn) => new TxnAuthorization(recording, txn.state, txn.ops).Allows(txn.op));
+        caller, (state, ops, escapeHatches, op),
+        static (recording, txn) => new TxnAuthorization(recording, txn.state, txn.ops, txn.escapeHatches).Allows(txn.op));
 
     /// <summary>Filters out results that the caller may not read, including the results of writes.</summary>
     public static TxnResponse Shown(Authorizer authorizer, TxnResponse response)
@@ -60,7 +63,7 @@ internal readonly struct TxnAuthorization(Authorizer authorizer, ClusterState st
 
     private bool MayRun(TxnServiceOp op) => IsDelete(op.Verb) && state.NodeService(op.Node, op.Service.Id) is { } stored
         ? authorizer.MayWrite(AccessResource.Service, stored.Service)
-        : Catalog.MayWriteService(op.Node, op.Service);
+        : Catalog.MayWriteService(op.Node, op.Service) && (IsDelete(op.Verb) || escapeHatches.Allows(authorizer, op.Service, state));
 
     private bool MayRun(TxnCheckOp op)
     {

@@ -1,6 +1,8 @@
 using Consul.Fast.Daemon.Mesh;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Daemon.Server.Connect.Vault;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 
@@ -42,6 +44,7 @@ internal sealed partial class CertificateAuthority
         if (CaProviders.ValidateName(requested.Provider) is { } unknown) return "could not initialize provider: " + unknown;
         if (isSameProvider && stored.Provider == CaProviders.Vault && VaultSettings.Read(requested.Config).Error is { } invalid)
             return "new configuration is incompatible with previous configuration: failed to parse new CA config: " + invalid;
+        if (await CheckCredentialFilesAsync(term, requested, stored) is { } forbidden) return Misconfigured + forbidden;
         if (await RequireLevelAsync(requested, raises: false) is { } rejection) return rejection;
         RpcResult<ICaProvider> created = CreateProvider(term, requested);
         if (created.Error is { } misconfigured) return misconfigured;
@@ -59,6 +62,15 @@ internal sealed partial class CertificateAuthority
         {
             await ReleaseUnusedAsync(term, old, created.Value, stored.Provider, requested);
         }
+    }
+
+    private async ValueTask<string?> CheckCredentialFilesAsync(CaTerm term, CAConfiguration requested, CAConfiguration stored)
+    {
+        if (requested.Provider != CaProviders.Vault) return null;
+        Task<string?> checking =
+            VaultTransport.Files.RunAsync(() => VaultCredentialFiles.Default.Check(requested, context.Options.Initial, stored));
+        await checking.WaitAtMostAsync(VaultRequest.DefaultTimeout, context.Server.Time, term.Ended);
+        return checking.IsCompleted ? await checking : "timed out checking the Vault auth method's files";
     }
 
     private async ValueTask<string?> SwitchAsync(CaTerm term, ICaProvider provider, CAConfiguration requested)

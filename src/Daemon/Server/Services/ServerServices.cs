@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Datacenters;
+using Consul.Fast.Daemon.Envoy.EscapeHatches;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Microsoft.Extensions.Logging;
@@ -24,8 +25,10 @@ internal static class ServerServices
     {
         ILogger queryLogger = loggers.CreateLogger("agent.server.prepared_query");
         var failover = new DatacenterFailover(server, queryOther, queryLogger);
-        var virtualIps = new VirtualIpSwitch(server, commands, loggers.CreateLogger("agent.server.catalog"));
-        new CatalogService(server, queries, commands, virtualIps).AddTo(table);
+        ILogger catalogLogger = loggers.CreateLogger("agent.server.catalog");
+        var virtualIps = new VirtualIpSwitch(server, commands, catalogLogger);
+        var escapeHatches = new EscapeHatchAuthorization(server.Config.Acl, server.Time, catalogLogger);
+        new CatalogService(server, queries, commands, virtualIps, escapeHatches).AddTo(table);
         new VirtualIpService(queries, commands, virtualIps).AddTo(table);
         new HealthService(server, queries).AddTo(table);
         new KvsService(server, queries, commands).AddTo(table);
@@ -33,7 +36,7 @@ internal static class ServerServices
         new ChangesService(server, queries).AddTo(table);
         new SessionService(server, queries, commands, sessions).AddTo(table);
         new KvLineageService(queries).AddTo(table);
-        new TxnService(server, queries, commands, virtualIps).AddTo(table);
+        new TxnService(server, queries, commands, virtualIps, escapeHatches).AddTo(table);
         new PreparedQueryService(server, queries, commands, failover, queryLogger).AddTo(table);
         new StatusService(server).AddTo(table);
         operators.AddTo(table);

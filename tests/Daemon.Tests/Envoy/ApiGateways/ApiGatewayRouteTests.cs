@@ -25,6 +25,21 @@ public sealed class ApiGatewayRouteTests : ApiGatewayFixture
     }
 
     [Fact]
+    public void Mesh_entry_controls_the_normalization_of_requests()
+    {
+        JsonNode Manager() => Decode(ResourceType.Listener, "http:0.0.0.0:80")["filter_chains"]![0]!["filters"]![0]!["typed_config"]!;
+        WriteRoute("r");
+        Assert.Equal((true, null), ((bool?)Manager()["normalize_path"], (bool?)Manager()["merge_slashes"]));
+        Snapshot.Write("""
+            {"Kind":"mesh","HTTP":{"Incoming":{"RequestNormalization":{"InsecureDisablePathNormalization":true,"MergeSlashes":true,
+             "PathWithEscapedSlashesAction":"REJECT_REQUEST","HeadersWithUnderscoresAction":"DROP_HEADER"}}}}
+            """);
+        Assert.Equal((false, true), ((bool?)Manager()["normalize_path"], (bool?)Manager()["merge_slashes"]));
+        Assert.Equal("REJECT_REQUEST", (string?)Manager()["path_with_escaped_slashes_action"]);
+        Assert.Equal("DROP_HEADER", (string?)Manager()["common_http_protocol_options"]!["headers_with_underscores_action"]);
+    }
+
+    [Fact]
     public void Resolver_of_a_service_applies()
     {
         Snapshot.Write("""{"Kind":"service-resolver","Name":"v1","Redirect":{"Service":"v2"}}""");

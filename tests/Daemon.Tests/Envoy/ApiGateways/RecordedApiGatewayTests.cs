@@ -149,6 +149,9 @@ public sealed partial class RecordedApiGatewayTests : ApiGatewayFixture
         if ((string?)json["stat_prefix"] == "upstream.db.default.default.dc1") json["stat_prefix"] = "upstream.db.default.dc1";
         if (json.Remove("append", out JsonNode? append) && !(bool)append!) json["append_action"] = "OVERWRITE_IF_EXISTS_OR_ADD";
 
+        // Paths are normalized, as since Consul 2.0.
+        if (json.ContainsKey("http_filters")) json["normalize_path"] = true;
+
         // The listener's MinVersion is enforced.
         if (resource == "http:0.0.0.0:9443" && json.ContainsKey("tls_params"))
             json["tls_params"] = new JsonObject { ["tls_minimum_protocol_version"] = "TLSv1_3", ["tls_maximum_protocol_version"] = "TLSv1_3" };

@@ -70,6 +70,14 @@ public sealed class VaultProviderTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task File_outside_the_secret_directories_is_never_sent()
+    {
+        string error = await ConfigureAsync("""  "AuthMethod":{"Type":"jwt","Params":{"role":"ca","path":"/etc/passwd"}}""");
+        Assert.StartsWith("error configuring provider: the Vault auth method's file \"/etc/passwd\" must be", error, StringComparison.Ordinal);
+        Assert.Empty(_vault.Requests);
+    }
+
+    [Fact]
     public async Task Errors_have_the_format_of_Consul_and_no_credentials()
     {
         _vault.Fail = static _ => (403, "2 errors occurred:\n\t* permission denied\n\t* invalid token\n\n");

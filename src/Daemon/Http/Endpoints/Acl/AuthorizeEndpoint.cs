@@ -12,7 +12,7 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary>
 /// <c>/v1/agent/connect/authorize</c>: decides whether a service accepts a connection from the holder of a client certificate. The agent
-/// uses its cached intentions; an intention with L7 permissions or a JWT requirement is treated as a deny.
+/// caches the intentions unless <c>http_config.use_cache</c> is false. An intention with L7 permissions or a JWT requirement is a deny.
 /// </summary>
 /// <param name="allowsByDefault">The default intention policy; null if the ACL default policy decides.</param>
 internal sealed class AuthorizeEndpoint(AgentCache cache, AgentAuthorization authorization, bool? allowsByDefault = null)
@@ -41,7 +41,7 @@ internal sealed class AuthorizeEndpoint(AgentCache cache, AgentAuthorization aut
         var request = new IntentionQueryRequest
         {
             Token = exchange.Token(),
-            UseCache = true,
+            UseCache = exchange.Options.Http.UseCache,
             KnowsNewerConditions = true,
             KnowsPeers = true,
             Cancellation = exchange.Aborted,
@@ -55,7 +55,7 @@ internal sealed class AuthorizeEndpoint(AgentCache cache, AgentAuthorization aut
             return;
         }
 
-        new ReadResponse(exchange, found.Meta).WithCacheStatus();
+        if (request.UseCache) new ReadResponse(exchange, found.Meta).WithCacheStatus();
         // Intentions only apply to services in the default namespace.
         bool isKnown = caller.Namespace == Intention.DefaultNamespace && found.Value.Matches is [not null, ..];
         IReadOnlyList<Intention> intentions = isKnown ? found.Value.Matches![0]! : [];

@@ -3,6 +3,7 @@ using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Agent;
 using Consul.Fast.Daemon.Agent.Persistence;
 using Consul.Fast.Daemon.Config.Definitions;
+using Consul.Fast.Daemon.Envoy.EscapeHatches;
 using Consul.Fast.Daemon.Filter;
 using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Json;
@@ -14,7 +15,8 @@ using Microsoft.AspNetCore.Http;
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary>The agent's local services: <c>/v1/agent/service…</c>.</summary>
-internal sealed class AgentServicesEndpoint(LocalAgent agent, string datacenter, TimeProvider time, AgentAuthorization authorization)
+internal sealed class AgentServicesEndpoint(
+    LocalAgent agent, string datacenter, TimeProvider time, AgentAuthorization authorization, EscapeHatchAuthorization escapeHatches)
 {
     public void Map(RouteTable routes)
     {
@@ -113,11 +115,15 @@ internal sealed class AgentServicesEndpoint(LocalAgent agent, string datacenter,
         if (!authorization.IsEnabled) return null;
         NodeService service = ServiceConversion.ToService(definition);
         if (service.Id.Length == 0) service = service with { Id = service.Service };
-        if (LocalEntryAuthorization.AuthorizeService(caller, service, agent.State) is { } rejection) return rejection;
+        if (Authorize(caller, service) is { } rejection) return rejection;
         if (SidecarRegistration.GetIdentity(definition, exchange.Token()) is not var (sidecar, token)) return null;
         ResolvedToken its = await authorization.ResolveAsync(token);
-        return its.Error ?? LocalEntryAuthorization.AuthorizeService(its.Authorizer, sidecar, agent.State);
+        return its.Error ?? Authorize(its.Authorizer, sidecar);
     }
+
+    private string? Authorize(Authorizer authorizer, NodeService service) =>
+        LocalEntryAuthorization.AuthorizeService(authorizer, service, agent.State)
+        ?? (escapeHatches.Allows(authorizer, service) ? null : AccessErrors.Missing("mesh:write", $"escape hatches of {service.Service}"));
 
     private async ValueTask DeregisterAsync(HttpExchange exchange, Authorizer caller)
     {

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Envoy.EscapeHatches;
 using Consul.Fast.Daemon.Filter;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
@@ -23,18 +24,22 @@ internal sealed class CatalogService
     private readonly BlockingQuery _queries;
     private readonly CommandProposer _commands;
     private readonly VirtualIpSwitch _virtualIps;
+    private readonly EscapeHatchAuthorization _escapeHatches;
     private readonly FilteredServiceLists _filteredServices;
     private readonly IMetricSeries _registered;
     private readonly IMetricSeries _deregistered;
     private readonly ListQuery<DcSpecificRequest, Node> _nodes;
     private readonly ListQuery<ServiceSpecificRequest, ServiceInstance> _instances;
 
-    public CatalogService(IServerContext server, BlockingQuery queries, CommandProposer commands, VirtualIpSwitch virtualIps)
+    public CatalogService(
+        IServerContext server, BlockingQuery queries, CommandProposer commands, VirtualIpSwitch virtualIps,
+        EscapeHatchAuthorization escapeHatches)
     {
         _server = server;
         _queries = queries;
         _commands = commands;
         _virtualIps = virtualIps;
+        _escapeHatches = escapeHatches;
         _filteredServices = new FilteredServiceLists(server.Time);
         _registered = server.Metrics.Series(MetricKind.Sample, "catalog.register");
         _deregistered = server.Metrics.Series(MetricKind.Sample, "catalog.deregister");
@@ -73,13 +78,18 @@ internal sealed class CatalogService
     private async ValueTask<RpcResult<bool>> RegisterAsync(RegisterRequest request, ResolvedToken caller)
     {
         long start = Stopwatch.GetTimestamp();
-        var authorization = new CatalogAuthorization(caller.Authorizer, _server.Store.Current);
-        if ((Prepare(ref request) ?? authorization.Authorize(ref request, _server.Datacenter)) is { } error)
-            return RpcResult<bool>.Fail(error);
+        if ((Prepare(ref request) ?? Authorize(ref request, caller.Authorizer)) is { } error) return RpcResult<bool>.Fail(error);
         RpcResult<bool> outcome = Outcome(await _commands.ProposeAsync(request));
         _registered.RecordSince(start);
         if (outcome.Error is null && VirtualIpSwitch.IsNeededBy(request)) await _virtualIps.EnableOrWarnAsync();
         return outcome;
+    }
+
+    private string? Authorize(ref RegisterRequest request, Authorizer authorizer)
+    {
+        ClusterState state = _server.Store.Current;
+        if (new CatalogAuthorization(authorizer, state).Authorize(ref request, _server.Datacenter) is { } error) return error;
+        return request.Service is null || _escapeHatches.Allows(authorizer, request.Service, state) ? null : AccessErrors.PermissionDenied;
     }
 
     private async ValueTask<RpcResult<bool>> DeregisterAsync(DeregisterRequest request, ResolvedToken caller)

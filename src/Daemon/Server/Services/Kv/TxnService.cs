@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Envoy.EscapeHatches;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
@@ -17,7 +18,9 @@ namespace Consul.Fast.Daemon.Server.Services;
 /// The <c>Txn</c> RPC endpoint. Per-operation errors are returned in the response. If validation fails, the transaction is not applied, so
 /// errors that only applying it would find are not reported. Thread safe.
 /// </summary>
-internal sealed class TxnService(IServerContext server, BlockingQuery queries, CommandProposer commands, VirtualIpSwitch virtualIps)
+internal sealed class TxnService(
+    IServerContext server, BlockingQuery queries, CommandProposer commands, VirtualIpSwitch virtualIps,
+    EscapeHatchAuthorization escapeHatches)
 {
     private const string ApplyPrefix = "raft apply failed: ";
 
@@ -103,7 +106,7 @@ internal sealed class TxnService(IServerContext server, BlockingQuery queries, C
     /// <returns>The errors found before any operation runs, or null if there are none.</returns>
     private TxnResponse? Prepare(IReadOnlyList<TxnOp> ops, ResolvedToken caller, out IReadOnlyList<TxnOp> prepared)
     {
-        var authorization = new TxnAuthorization(caller.Authorizer, server.Store.Current, ops);
+        var authorization = new TxnAuthorization(caller.Authorizer, server.Store.Current, ops, escapeHatches);
         List<TxnError>? errors = null;
         var all = new TxnOp[ops.Count];
         for (int i = 0; i < all.Length; i++)

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Config.Entries;
+using Consul.Fast.Daemon.Envoy.EscapeHatches;
 using Consul.Fast.Daemon.Envoy.Validation;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Rpc;
@@ -30,6 +31,7 @@ internal sealed class ConfigEntryService(IServerContext server, BlockingQuery qu
     ];
 
     private readonly VirtualIpSwitch _virtualIps = new(server, commands, logger);
+    private readonly EscapeHatchAuthorization _escapeHatches = new(server.Config.Acl, server.Time, logger);
     private readonly IMetricSeries _applied = server.Metrics.Series(MetricKind.Sample, "config_entry.apply");
     private readonly IMetricSeries _deleted = server.Metrics.Series(MetricKind.Sample, "config_entry.delete");
     private readonly IMetricSeries _resolved = server.Metrics.Series(MetricKind.Sample, "config_entry.resolve_service_config");
@@ -67,7 +69,8 @@ internal sealed class ConfigEntryService(IServerContext server, BlockingQuery qu
             entry = ConfigEntryRules.WithoutEmptyHeaders(entry);
         if (ConfigEntryRules.Check(entry) is { } error) return Reject(entry, error);
         foreach (string warning in ConfigEntryRules.Warnings(entry)) ConfigEntryLog.Warning(logger, warning);
-        if (!ConfigEntryAuthorization.MayWrite(authorizer, entry, Stored(entry))) return Deny(entry);
+        if (!ConfigEntryAuthorization.MayWrite(authorizer, entry, Stored(entry)) || !_escapeHatches.Allows(authorizer, entry))
+            return Deny(entry);
         if ((SubsetFilters.Check(entry) ?? CheckPermissive(entry)) is { } invalid) return Reject(entry, invalid);
         if (EnvoyEntryRules.Check(entry, Stored(entry)) is { } unusable) return Reject(entry, unusable);
         if (CheckExports(entry, proposed: entry) is { } unexportable) return RpcResult<bool>.Fail(unexportable);

@@ -1,0 +1,88 @@
+using System.Text.RegularExpressions;
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Envoy.EscapeHatches;
+using Consul.Fast.Daemon.Tests.Pools;
+using Consul.Fast.Daemon.Tests.Server;
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Daemon.Tests.Acl.Writes;
+
+public sealed partial class EscapeHatchAuthorizationTests
+{
+    private const string Team = """
+        node_prefix "" { policy = "write" }
+        service_prefix "web" { policy = "write" }
+        """;
+
+    private const string Proxy = """ "Kind":"connect-proxy","Port":21000,"Proxy":{"DestinationServiceName":"web",""";
+    private const string Catalog = """{"Node":"n1","Address":"10.0.0.1","Service":{"Service":"web-proxy",""" + Proxy;
+    private const string Defaults = """{"Kind":"service-defaults","Name":"web",""";
+    private const string Tracing = """ "Config":{"envoy_tracing_json":"{}"}""";
+    private const string Upstream = """ "Upstreams":[{"DestinationName":"db","LocalBindPort":1,"Config":{"EnvoyClusterJSON":"{}"}}]""";
+
+    private static readonly AclConfig s_lenient = new() { Enabled = true, DefaultPolicy = "deny" };
+    private static readonly AclConfig s_restricted = s_lenient with { RestrictEscapeHatches = true };
+
+    [Theory]
+    [InlineData("agent/service/register", """{"Name":"web-proxy",""" + Proxy + Tracing + "}}")]
+    [InlineData("agent/service/register", """{"Name":"web-proxy",""" + Proxy + """ "Config":{"Envoy_Bootstrap_JSON__tpl":"x"}}}""")]
+    [InlineData("agent/service/register", """{"Name":"web","Port":1,"Connect":{"SidecarService":{"Port":21000,"Proxy":{""" + Upstream + "}}}}")]
+    [InlineData("agent/service/register", """{"Name":"web-gateway","Kind":"mesh-gateway","Port":1,"Proxy":{""" + Tracing + "}}", true)]
+    [InlineData("catalog/register", Catalog + Tracing + "}}}")]
+    [InlineData("catalog/register", Catalog + Upstream + "}}}")]
+    [InlineData("txn", """[{"Service":{"Verb":"set","Node":"n1","Service":{"Service":"web-proxy",""" + Proxy + Tracing + "}}}}]")]
+    [InlineData("config", Defaults + """ "UpstreamConfig":{"Defaults":{"EnvoyListenerJSON":"{}"}}}""")]
+    [InlineData("config", Defaults + """ "UpstreamConfig":{"Overrides":[{"Name":"db","EnvoyClusterJSON":"{}"}]}}""")]
+    [InlineData("config", Defaults + """ "EnvoyExtensions":[{"Name":"builtin/lua","Arguments":{"ProxyType":"connect-proxy","Listener":"inbound","Script":"-"}}]}""")]
+    public async Task Setting_requires_mesh_write(string route, string body, bool isGateway = false)
+    {
+        string rules = isGateway ? Team + "\nservice_prefix \"\" { policy = \"read\" }" : Team;
+        await using GuardedAgent lenient = await GuardedAgent.StartAsync(s_lenient);
+        await using GuardedAgent restricted = await GuardedAgent.StartAsync(s_restricted);
+        Assert.Equal(200, (await WriteAsync(lenient, rules)).Status);
+        Reply denied = await WriteAsync(restricted, rules);
+        Assert.Contains("Permission denied", denied.Body, StringComparison.Ordinal);
+        if (route != "txn") Assert.Contains("mesh:write", denied.Body + denied.Header("X-Consul-Denied"), StringComparison.Ordinal);
+        Assert.Equal(200, (await WriteAsync(restricted, rules + "\nmesh = \"write\"")).Status);
+
+        async Task<Reply> WriteAsync(GuardedAgent agent, string rules) => await agent.SendAsync("PUT", "/v1/" + route, body, await agent.SecretAsync(rules));
+    }
+
+    /// <summary>An agent merges the defaults into the registrations that it sends with the service's token.</summary>
+    [Fact]
+    public async Task Value_of_a_config_entry_needs_no_further_permission()
+    {
+        await using GuardedAgent agent = await GuardedAgent.StartAsync(s_restricted);
+        await agent.ManageAsync("PUT", "/v1/config", """{"Kind":"proxy-defaults","Name":"global",""" + Tracing + "}");
+        await agent.ManageAsync("PUT", "/v1/config", Defaults + """ "UpstreamConfig":{"Defaults":{"EnvoyClusterJSON":"{}"}}}""");
+        string secret = await agent.SecretAsync(Team), merged = Catalog + Tracing + "," + Upstream + "}}}";
+        Assert.Equal(200, (await agent.SendAsync("PUT", "/v1/catalog/register", merged, secret)).Status);
+        Assert.Equal(403, (await agent.SendAsync("PUT", "/v1/catalog/register", merged.Replace("\"{}\"", "\"{ }\"", StringComparison.Ordinal), secret)).Status);
+    }
+
+    [Fact]
+    public void Without_the_setting_a_use_is_logged()
+    {
+        var log = new LogLines();
+        var authorization = new EscapeHatchAuthorization(s_lenient, TimeProvider.System, log);
+        static NodeService With(string key) => new() { Service = "web", Proxy = new ServiceProxy { Config = new FreeMap([new(key, "x")]) } };
+        Assert.True(authorization.Allows(Authorizer.DenyAll, With("protocol")));
+        Assert.Empty(log.Lines);
+        Assert.True(authorization.Allows(Authorizer.DenyAll, With("EnvoyTracingJson")));
+        Assert.EndsWith("kind=service name=web setting=envoy_tracing_json", Assert.Single(log.Lines), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Every_key_that_the_source_reads_is_covered()
+    {
+        IEnumerable<string> read =
+            from file in Directory.EnumerateFiles(Path.Combine(Checkout.Root(), "src", "Daemon"), "*.cs", SearchOption.AllDirectories)
+            from match in JsonKey().Matches(File.ReadAllText(file))
+            select match.Groups[1].Value;
+        Assert.Equal(EscapeHatchUse.Keys.Order(StringComparer.Ordinal), read.Distinct().Order(StringComparer.Ordinal));
+    }
+
+    [GeneratedRegex("\"(envoy_[a-z_]*json[a-z_]*)\"")]
+    private static partial Regex JsonKey();
+}
