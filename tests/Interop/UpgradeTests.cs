@@ -21,6 +21,7 @@ public sealed class UpgradeTests
     [InlineData("f12deffd", 0)]
     [InlineData("f12deffd", 1)]
     [InlineData("f12deffd", 2)]
+    [InlineData("318918bd", 3)]
     public async Task Rolling_upgrade_loses_no_acknowledged_writes_and_can_be_rolled_back(string release, int level)
     {
         List<Agent> servers = [];
@@ -106,7 +107,7 @@ public sealed class UpgradeTests
             .ToDictionary(static each => each.GetProperty("Node").GetString()!, static each => each.GetProperty("ID").GetString()!);
 
     /// <summary>Writes new keys and records the acknowledged ones. Failures are ignored, since clients are expected to retry.</summary>
-    /// <remarks>At level 2 the keys have a TTL, and each write is sent twice with one idempotency key.</remarks>
+    /// <remarks>From level 2, the keys have a TTL, and each write is sent twice with one idempotency key.</remarks>
     private static async Task WriteAsync(
         Agent server, string prefix, int level, ConcurrentDictionary<string, string> written, CancellationToken stop)
     {
@@ -117,7 +118,7 @@ public sealed class UpgradeTests
             {
                 if ((await PutAsync(server, key, level)).Status != 200) continue;
                 written[key] = key;
-                if (level == 2 && await PutAsync(server, key, level) is { Status: 200 } retry) Assert.Equal("true", retry.Text);
+                if (level >= 2 && await PutAsync(server, key, level) is { Status: 200 } retry) Assert.Equal("true", retry.Text);
             }
             catch (HttpRequestException)
             {

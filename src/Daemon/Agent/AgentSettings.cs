@@ -21,6 +21,9 @@ internal sealed record AgentSettings
     /// <summary>The end of the port range for exposed checks, exclusive.</summary>
     public int ExposePortMax { get; init; }
 
+    /// <inheritdoc cref="Text.ApiVersion.ReportsServiceCheckIntervals"/>
+    public bool ReportsServiceCheckIntervals { get; init; }
+
     /// <summary>Minimum time that a check must be critical before its service is deregistered.</summary>
     public TimeSpan DeregisterIntervalMin { get; init; } = TimeSpan.FromMinutes(1);
 }

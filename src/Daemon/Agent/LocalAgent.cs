@@ -6,6 +6,7 @@ using Consul.Fast.Daemon.Checks;
 using Consul.Fast.Daemon.Config.Definitions;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Net;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging;
 
@@ -222,8 +223,12 @@ internal sealed partial class LocalAgent(
             ServiceName = service.Service,
             ServiceTags = service.Tags,
             Type = definition.TypeName,
+            Interval = Format(definition.IntervalNs),
+            Timeout = Format(definition.TimeoutNs),
             ExposedPort = ExposedPort(definition.CheckId),
         };
+
+        string Format(long durationNs) => settings.ReportsServiceCheckIntervals && durationNs != 0 ? GoDuration.Format(durationNs) : "";
     }
 
     /// <summary>

@@ -73,6 +73,7 @@ internal sealed class LocalAgentHost : IAsyncDisposable
             EnableLocalScripts = config.Checks.EnableLocalScripts,
             EnableRemoteScripts = config.Checks.EnableRemoteScripts,
             DeregisterIntervalMin = config.Checks.DeregisterIntervalMin,
+            ReportsServiceCheckIntervals = config.ApiVersion.ReportsServiceCheckIntervals,
             SidecarPortMin = config.Ports.SidecarMin,
             SidecarPortMax = config.Ports.SidecarMax,
             ExposePortMin = config.Ports.ExposeMin,

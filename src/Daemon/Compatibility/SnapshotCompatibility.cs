@@ -4,6 +4,7 @@ using Consul.Fast.Daemon.Mesh;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.ConfigEntries;
+using Consul.Fast.Storage.ConfigEntries.Core;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State.Downgrade;
 
@@ -26,6 +27,7 @@ internal sealed class SnapshotCompatibility
     public const int LevelWithoutPeerings = ClusterPeering.Level - 1;
 
     private readonly SortedSet<string> _unsupported = new(StringComparer.Ordinal);
+    private readonly SortedSet<string> _notes = new(StringComparer.Ordinal);
     private string? _caProblem;
     private bool _hasCa;
     private bool _hasMeshServices;
@@ -40,8 +42,11 @@ internal sealed class SnapshotCompatibility
     /// <summary>One sentence for each thing that stops working, apart from <see cref="Error"/>.</summary>
     public IReadOnlyList<string> Warnings => !_isFromConsulFast ? [.. _unsupported] : _caProblem is null ? [] : [_caProblem];
 
-    /// <summary>The error and the warnings, for a restore that proceeds regardless.</summary>
-    public IReadOnlyList<string> Findings => Error is { } error ? [error, .. Warnings] : Warnings;
+    /// <summary>One sentence for each thing that stops working only on some of Consul's agents, which a snapshot cannot show.</summary>
+    public IReadOnlyList<string> Notes => _isFromConsulFast ? [] : [.. _notes];
+
+    /// <summary>The error, the warnings and the notes, for a restore that proceeds regardless.</summary>
+    public IReadOnlyList<string> Findings => Error is { } error ? [error, .. Warnings, .. Notes] : [.. Warnings, .. Notes];
 
     /// <summary>Whether services depend on the CA, and therefore on <c>connect.enabled</c>.</summary>
     public bool UsesMesh => _hasCa && _hasMeshServices;
@@ -81,7 +86,7 @@ internal sealed class SnapshotCompatibility
                 ObserveService(service);
                 break;
             case IConfigEntry entry:
-                Add(InactiveSettings.Describe(entry));
+                ObserveEntry(entry);
                 break;
         }
     }
@@ -97,6 +102,25 @@ internal sealed class SnapshotCompatibility
 
         return CaProviders.ValidateSettings(ca) is { } invalid
             ? $"{Effect}: {invalid}; first correct that with \"consul connect ca set-config\", then save a new snapshot" : null;
+    }
+
+    private void ObserveEntry(IConfigEntry entry)
+    {
+        Add(InactiveSettings.Describe(entry));
+        foreach (ApiGatewayListener listener in (entry as ApiGatewayConfigEntry)?.Listeners ?? [])
+        {
+            if (listener.Protocol is "http" or "tcp") continue;
+            Add($"listener {GoText.Quote(listener.Name)} of API gateway {GoText.Quote(entry.Name)} stays closed, "
+                + $"because its protocol {listener.Protocol} is not supported");
+        }
+
+        if (entry is not ServiceIntentionsConfigEntry intentions) return;
+        foreach (Intention intention in IntentionList.Flatten(intentions).Where(IntentionList.HasNewerHeaderMatches))
+        {
+            _notes.Add($"the intention from {GoText.Quote(intention.SourceName)} to {GoText.Quote(intention.DestinationName)} uses "
+                + "Contains or IgnoreCase, so it denies all requests on Consul agents that are older than 1.20.1, "
+                + "or that do not connect from their gossip address");
+        }
     }
 
     private void ObserveService(NodeService service)

@@ -11,7 +11,7 @@ namespace Consul.Fast.Daemon.Json;
 internal readonly record struct AgentService(
     [property: Inline("Kind", "ID", "Service", "Tags")]
     [property: Inline("Meta", "Port", Always = true)]
-    [property: Inline("Address", "SocketPath", "TaggedAddresses")]
+    [property: Inline("Ports", "Address", "SocketPath", "TaggedAddresses")]
     [property: Inline("Weights", "EnableTagOverride", Always = true)]
     [property: Inline("Locality")]
     NodeService Registered,

@@ -5,7 +5,7 @@ namespace Consul.Fast.Daemon.Json;
 /// <summary>A service definition as the body of an HTTP registration request. Unset fields and tokens are omitted.</summary>
 [ConsulStruct]
 internal sealed record AgentServiceRegistration(
-    [property: Inline("Kind", "ID", "Name", "Tags", "Address", "Port", "SocketPath", "TaggedAddresses", "Meta", IfSet = true)]
+    [property: Inline("Kind", "ID", "Name", "Tags", "Address", "Port", "Ports", "SocketPath", "TaggedAddresses", "Meta", IfSet = true)]
     [property: Inline("Weights", "EnableTagOverride", "Locality", IfSet = true)]
     ServiceDefinition Service,
     [property: Field(OmitEmpty = true)] IReadOnlyList<AgentServiceCheck> Checks,

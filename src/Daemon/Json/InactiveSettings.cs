@@ -30,14 +30,18 @@ internal static class InactiveSettings
         "AccessLogs", "MutualTLSMode", "JWT", "Destination", "Peer", "Peering",
     ];
 
+    /// <summary>The keys of a proxy's free-form configuration that Consul has added since 1.21.4.</summary>
+    private static readonly string[] s_proxyKeys = ["max_request_headers_kb", "envoy_suppress_envoy_headers", "envoy_server_header_name"];
+
     /// <returns>A sentence that names the entry, or null if the entry has no such settings.</returns>
     public static string? Describe(IConfigEntry entry)
     {
         if (ConfigEntryLevels.IsNewerKind(entry.EntryKind)) return DescribeKind(entry.EntryKind, entry.Name);
-        if (!ConfigEntryLevels.HasNewerContent(entry)) return null;
+        string owner = $"config entry {entry.EntryKind}/{entry.Name}";
+        IEnumerable<string> keys = FindKeys((entry as ProxyConfigEntry)?.Config);
+        if (!ConfigEntryLevels.HasNewerContent(entry)) return DescribeFields(owner, keys);
         using JsonDocument full = ToJson(entry), reduced = ToJson(ConfigEntryLevels.WithoutNewerFields(entry));
-        return DescribeFields(
-            $"config entry {entry.EntryKind}/{entry.Name}", FindMissing(full.RootElement, reduced.RootElement).Except(s_active));
+        return DescribeFields(owner, FindMissing(full.RootElement, reduced.RootElement).Except(s_active).Concat(keys));
     }
 
     /// <summary>Describes an entry of a kind that Consul 1.10 lacks. Null if the kind is implemented.</summary>
@@ -47,7 +51,10 @@ internal static class InactiveSettings
     /// <param name="owner">Names the registration.</param>
     /// <returns>A sentence, or null if the proxy has no such settings.</returns>
     public static string? DescribeProxy(string owner, ServiceProxy proxy) =>
-        DescribeFields(owner, proxy.EnvoyExtensions is null ? [] : [Extensions]);
+        DescribeFields(owner, FindKeys(proxy.Config).Concat(proxy.EnvoyExtensions is null ? [] : [Extensions]));
+
+    private static IEnumerable<string> FindKeys(FreeMap? config) =>
+        config is null ? [] : s_proxyKeys.Intersect(config.Pairs.Select(static pair => pair.Key), StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Extensions have their own clause, because they are not without effect: proxies fail closed.</summary>
     private static string? DescribeFields(string owner, IEnumerable<string> fields)

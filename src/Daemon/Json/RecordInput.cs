@@ -30,6 +30,9 @@ internal static partial class RecordInput
         return check.ScriptArgs is null && script.Length > 0 ? check with { ScriptArgs = [.. PlatformShell.Command(script)] } : check;
     }
 
+    /// <summary>Decodes a catalog service. The agent fills in its port, because an older server drops the named ports.</summary>
+    public static NodeService NodeService(JsonFields fields) => NodeServiceFields(fields).WithDefaultPort();
+
     /// <summary>Decodes a binding rule. Empty variables are dropped, so that they do not raise the rule's state level.</summary>
     public static AclBindingRule AclBindingRule(JsonFields fields)
     {

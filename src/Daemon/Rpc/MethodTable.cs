@@ -1,3 +1,4 @@
+using System.Net;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Rpc.Overload;
 using Consul.Fast.Daemon.Telemetry.Traffic;
@@ -19,6 +20,8 @@ internal sealed class MethodTable(ITokenResolver? tokens = null, ILogger? logger
 
     /// <summary>The handlers of the methods that have ACL checks, without those checks.</summary>
     private readonly Dictionary<ServiceMethod, Delegate> _unguarded = [];
+
+    private readonly Dictionary<ServiceMethod, Delegate> _inspectors = [];
 
     public IReadOnlyCollection<ServiceMethod> Methods => _handlers.Keys;
 
@@ -54,6 +57,10 @@ internal sealed class MethodTable(ITokenResolver? tokens = null, ILogger? logger
         return Serve(method, (request, caller) => handler(request, new AclFilter<TReply>(filter, caller, _logger)));
     }
 
+    /// <summary>Lets a function see each request that arrives over the network, with its caller's address, before it is routed.</summary>
+    public void Inspect<TRequest, TReply>(ServiceMethod<TRequest, TReply> method, Action<TRequest, IPAddress> inspect) =>
+        _inspectors.Add(method, inspect);
+
     /// <summary>Builds the registry that serves these methods over the network, dispatching through <paramref name="services"/>.</summary>
     /// <param name="time">Expires the result versions that are remembered for conditional reads.</param>
     /// <param name="sampler">Counts RPCs while a <c>/v1/agent/top</c> request is active; null to disable counting.</param>
@@ -64,7 +71,7 @@ internal sealed class MethodTable(ITokenResolver? tokens = null, ILogger? logger
         var sent = new SentVersions(time);
         foreach (ServiceMethod method in _handlers.Keys)
         {
-            RpcMethod handler = method.OnWire(services, sent, overload);
+            RpcMethod handler = method.OnWire(services, sent, overload, _inspectors.GetValueOrDefault(method));
             registry.Add(sampler is null ? handler : new WatchedMethod(handler, sampler, overload));
         }
 

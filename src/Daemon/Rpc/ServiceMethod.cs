@@ -1,3 +1,4 @@
+using System.Net;
 using System.Runtime.CompilerServices;
 using Consul.Fast.Daemon.Rpc.Overload;
 using Consul.Fast.Daemon.Rpc.Overload.Core;
@@ -37,7 +38,7 @@ internal abstract class ServiceMethod(string name, MethodRoute route)
 
     /// <summary>Creates the server's network handler, which dispatches to <paramref name="services"/>.</summary>
     /// <param name="overload">Queues expensive requests; null to run all RPCs immediately.</param>
-    public abstract RpcMethod OnWire(RpcServices services, SentVersions sent, OverloadGuard? overload);
+    public abstract RpcMethod OnWire(RpcServices services, SentVersions sent, OverloadGuard? overload, Delegate? inspect);
 }
 
 /// <inheritdoc cref="ServiceMethod"/>
@@ -143,7 +144,7 @@ internal class ServiceMethod<TRequest, TReply>(
     /// <param name="datacenter">The local datacenter. A write to another one queues on its servers.</param>
     public virtual RequestCost? PredictCost(TRequest request, string datacenter) => null;
 
-    public override RpcMethod OnWire(RpcServices services, SentVersions sent, OverloadGuard? overload) =>
+    public override RpcMethod OnWire(RpcServices services, SentVersions sent, OverloadGuard? overload, Delegate? inspect) =>
         Special?.Invoke(request => ServeAsync(request, services, sent)) ?? new RpcMethod<TRequest, TReply>(
             Name,
             scheduling,
@@ -156,6 +157,7 @@ internal class ServiceMethod<TRequest, TReply>(
             WriteReply)
         {
             Admission = overload is not null && MayQueue ? new RpcAdmission<TRequest>(overload, PredictCost) : null,
+            Inspect = (Action<TRequest, IPAddress>?)inspect,
         };
 
     /// <summary>Serves a request from another agent, and returns the reply to encode.</summary>

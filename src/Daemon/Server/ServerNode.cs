@@ -17,6 +17,7 @@ using Consul.Fast.Daemon.Server.Enrollment;
 using Consul.Fast.Daemon.Server.Federation;
 using Consul.Fast.Daemon.Server.Forwarding;
 using Consul.Fast.Daemon.Server.Grpc;
+using Consul.Fast.Daemon.Server.Intentions;
 using Consul.Fast.Daemon.Server.Leader;
 using Consul.Fast.Daemon.Server.PeerStreams;
 using Consul.Fast.Daemon.Server.Port;
@@ -338,6 +339,7 @@ internal sealed class ServerNode : IAgentRole
             coordinates, server.Network.WanMap,
             request => rpc.Others.CallAsync(PreparedQueryMethods.ExecuteRemote, request, request.Datacenter), agent.Loggers);
         new UsageService(server, rpc.Queries, rpc.Others, server.Logger).AddTo(methods);
+        new HeaderMatchSupport(() => agent.Lan.Members).AddTo(methods);
         return (keyrings, coordinates);
     }
 

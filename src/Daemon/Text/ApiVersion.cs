@@ -124,8 +124,14 @@ internal sealed class ApiVersion
     /// <summary>Whether renewing a session whose ID is not a UUID gets a 404 response.</summary>
     public bool RenewsMalformedSessionAsMissing => _is121;
 
-    /// <summary>Whether the services of a gateway that has none are an empty list instead of null.</summary>
-    public bool ListsNoGatewayServicesAsEmpty => _is121;
+    /// <summary>Whether a gateway's services have <c>AutoHostRewrite</c>, and are an empty list instead of null if it has none.</summary>
+    public bool HasNewerGatewayServices => _is121;
+
+    /// <summary>Whether a check that is registered with its service reports its <c>Interval</c> and <c>Timeout</c>.</summary>
+    public bool ReportsServiceCheckIntervals => _is121;
+
+    /// <summary>Whether a write that repeats a node without its <c>Locality</c> leaves the node unchanged.</summary>
+    public bool KeepsOmittedLocality => _is121;
 
     /// <summary>Whether a server reports <c>ServiceKind</c> for all of a gateway's services, and not only for destinations.</summary>
     public bool MarksGatewayServices => _is121;

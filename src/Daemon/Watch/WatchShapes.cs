@@ -50,7 +50,8 @@ internal static class WatchShapes
 
     public static readonly JsonShape Service = Struct(
         new("Kind", Text, true), new("ID", Text), new("Service", Text), new("Tags", List(Text)), new("Meta", Map(Text)),
-        new("Port", Number), new("Address", Text), new("SocketPath", Text, true),
+        new("Port", Number), new("Ports", List(Struct(new("Name", Text), new("Port", Number), new("Default", Flag))), true),
+        new("Address", Text), new("SocketPath", Text, true),
         new("TaggedAddresses", Map(Struct(new("Address", Text), new("Port", Number))), true),
         new("Weights", Struct(new("Passing", Number), new("Warning", Number))), new("EnableTagOverride", Flag),
         new("CreateIndex", Number, true), new("ModifyIndex", Number, true), new("ContentHash", Text, true),

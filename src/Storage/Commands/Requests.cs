@@ -34,6 +34,10 @@ public sealed record RegisterRequest : IIdentifiedWrite, IKeyWrite, ICommandRequ
 
     public bool SkipNodeUpdate { get; init; }
 
+    /// <summary>Set by the node's own agent if it has no locality any more. The leader clears it before the Raft log.</summary>
+    [Field(OmitEmptyInMsgPack = true, NotInJson = true)]
+    public bool RemovesLocality { get; init; }
+
     public string Token { get; init; } = "";
 
     [Field("WriteID", Level = WriteId.Level, Feature = WriteId.FeatureName, NotInJson = true)]

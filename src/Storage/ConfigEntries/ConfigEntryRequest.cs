@@ -30,6 +30,9 @@ public sealed record ConfigEntryRequest : IIdentifiedWrite, ICommandRequest
 
     public WriteId? WriteId { get; init; }
 
+    /// <summary>The fields that were lost when an RPC was decoded, separated by commas. Never encoded.</summary>
+    public string UnknownFields { get; init; } = "";
+
     IDatacenterRequest IDatacenterRequest.WithoutToken() => this with { Token = "" };
 
     IIdentifiedWrite IIdentifiedWrite.WithWriteId(WriteId? id) => this with { WriteId = id };

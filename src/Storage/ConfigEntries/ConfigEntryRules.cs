@@ -22,7 +22,8 @@ public static class ConfigEntryRules
     /// <summary>Returns the error for a kind that only later Consul versions support, or null for any other kind.</summary>
     public static string? LaterKind(string kind) => kind switch
     {
-        "sameness-group" => $"Config entry kind \"{kind}\" is not supported: it is a Consul Enterprise feature.",
+        "sameness-group" or "rate-limit" or "inference-gateway" =>
+            $"Config entry kind \"{kind}\" is not supported: it is a Consul Enterprise feature.",
         "control-plane-request-limit" => $"Config entry kind \"{kind}\" is not supported.",
         _ => null,
     };

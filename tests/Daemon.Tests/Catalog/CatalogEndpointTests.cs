@@ -179,7 +179,7 @@ public sealed class CatalogEndpointTests : IAsyncLifetime
     [InlineData("register", "{\"Node\":\"n\",\"Service\":{\"Port\":\"5\"}}", "Request decode failed: json: cannot unmarshal string into Go struct field NodeService.Service.Port of type int")]
     [InlineData("register", "{\"Node\":\"n\",\"Checks\":{}}", "Request decode failed: json: cannot unmarshal object into Go struct field RegisterRequest.Checks of type structs.HealthChecks")]
     [InlineData("register", "{\"Node\":5}", "Request decode failed: json: cannot unmarshal number into Go struct field RegisterRequest.Node of type string")]
-    [InlineData("register", "{\"Service\":{\"Namespace\":\"\"}}", "Request decode failed: json: unknown field \"Namespace\" - Namespaces are a Consul Enterprise feature")]
+    [InlineData("register", "{\"Service\":{\"Namespace\":\"a\"}}", "Request decode failed: json: unknown field \"Namespace\" - Namespaces are a Consul Enterprise feature")]
     [InlineData("register", "{\"namespace\":\"x\"}", "Request decode failed: json: unknown field \"namespace\"")]
     [InlineData("deregister", "{bad}", "Request decode failed: invalid character 'b' looking for beginning of object key string")]
     [InlineData("deregister", "{\"Namespace\":\"x\"}", "Request decode failed: json: unknown field \"Namespace\" - Namespaces are a Consul Enterprise feature")]

@@ -67,6 +67,7 @@ public sealed class KeyTableTests
         ["ports.expose_max_port"] = "22000",
         ["config_entries.bootstrap"] = "[{\"kind\":\"mesh\"}]",
         ["watches"] = "[{\"type\":\"key\"}]",
+        ["service.ports"] = """[{"name":"a","port":1,"default":true}]""",
         ["service.kind"] = "\"mesh-gateway\"",
         ["acl.default_policy"] = "\"deny\"",
         ["acl_default_policy"] = "\"deny\"",
@@ -215,6 +216,8 @@ public sealed class KeyTableTests
 
     private static LoadedConfig Load(string path, string? value)
     {
+        // A port is valid only as a whole.
+        if (path.StartsWith("service.ports[]", StringComparison.Ordinal)) return Load("service.ports", value is null ? null : Samples["service.ports"]);
         var setup = new ConfigSetup();
         string json = value is null ? "" : Wrap(path, value);
         string[] extra = value is null ? [] : [$"-hcl={json}"];

@@ -29,7 +29,7 @@ internal static class NewerRecording
         return output.WrittenSpan.ToArray();
     }
 
-    private static T Decode<T>(byte[] encoded, RpcDecoder<T> read)
+    public static T Decode<T>(byte[] encoded, RpcDecoder<T> read)
     {
         var reader = new MsgPackReader(encoded);
         T value = read(ref reader);

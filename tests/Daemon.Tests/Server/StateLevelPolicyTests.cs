@@ -13,6 +13,7 @@ public sealed class StateLevelPolicyTests : IAsyncLifetime
 {
     private const string NewerEntry = """{"Kind":"service-defaults","Name":"web","MaxInboundConnections":5}""";
     private const string Located = """{"Node":"far","Address":"192.0.2.1","Locality":{"Region":"eu"}}""";
+    private const string WithPorts = """{"Node":"far","Address":"192.0.2.1","Service":{"Service":"web","Ports":[{"Name":"a","Port":80,"Default":true}]}}""";
     private const string Transparent = """{"Kind":"service-defaults","Name":"shop","Mode":"transparent"}""";
     private const string UnknownSession = "/v1/session/destroy/adf4238a-882b-9ddc-4a9d-5b6758e4159e";
 
@@ -88,6 +89,7 @@ public sealed class StateLevelPolicyTests : IAsyncLifetime
     [InlineData("catalog/register", Located, 1)]
     [InlineData("config", Transparent, 1)]
     [InlineData("kv/a?ttl=1m", "1", 3)]
+    [InlineData("catalog/register", WithPorts, 4)]
     public async Task New_cluster_is_raised_by_the_first_write_that_can_use_a_level(string path, string body, int level)
     {
         await InitializeAsLeaderAsync();
@@ -111,6 +113,21 @@ public sealed class StateLevelPolicyTests : IAsyncLifetime
         await _server.PutAsync("/v1/catalog/register", Located);
         await _server.PutAsync("/v1/config", Transparent);
         Assert.Equal(("eu", true), (_server.Store.Current.FindNode("far")!.Locality!.Region, _server.Store.Current.HasVirtualIps));
+    }
+
+    [Fact]
+    public async Task Cluster_of_the_level_3_release_stores_only_the_default_port_until_an_operator_raises_it()
+    {
+        await _server.Commands.ProposeAsync(
+            new SystemMetadataRequest { Op = SystemMetadataRequest.Upsert, Entry = new(SystemMetadataEntry.CreatedAtLevel, "3") });
+        await InheritAsync();
+        Assert.Equal((200, 1), ((await _server.PutAsync("/v1/catalog/register", Located)).Status, Level));
+        Assert.Equal((200, 1), ((await _server.PutAsync("/v1/catalog/register", WithPorts)).Status, Level));
+        Assert.True(_server.Store.Current.NodeService("far", "web") is { Port: 80, Ports: null });
+
+        Assert.Equal(200, (await RaiseAsync(4)).Status);
+        await _server.PutAsync("/v1/catalog/register", WithPorts);
+        Assert.True(_server.Store.Current.NodeService("far", "web") is { Port: 80, Ports: [{ Name: "a" }] });
     }
 
     [Fact]

@@ -87,6 +87,21 @@ public sealed class GrpcTests
     }
 
     [Fact]
+    public async Task Exported_services_are_listed_for_a_token_that_reads_the_mesh()
+    {
+        const string Exports = "internal.configentry.ConfigEntryService/GetResolvedExportedServices";
+        const string Entry = """{"Kind":"exported-services","Name":"default","Services":[{"Name":"web","Consumers":[{"Peer":"other"}]}]}""";
+        using var cluster = new Cluster();
+        Agent server = await cluster.ServerAsync("s1", Acls);
+        await Until.True(async () => (await server.Api.Put("/v1/config?token=root", Entry)).Status == 200, "the token exists");
+        using var agent = new GrpcClient(server.ServerPort, isRpcPort: true);
+        (string status, byte[]? reply) = await agent.CallAsync(Exports, [], "root");
+        Assert.Equal(("0", "web", "other"), (status, Proto.Text(reply!, 1, 1), Proto.Text(reply!, 1, 3, 1)));
+        Assert.Equal("7", (await agent.CallAsync(Exports, [])).Status);
+        Assert.Equal("3", (await agent.CallAsync(Exports, GrpcClient.Field(1, "other"), "root")).Status);
+    }
+
+    [Fact]
     public async Task Without_streaming_the_rpc_port_serves_clients_that_wait_for_its_settings()
     {
         using var cluster = new Cluster();

@@ -9,7 +9,7 @@ namespace Consul.Fast.EndToEnd.Tests.Released;
 /// <summary>An unpacked archive of data written by a released version. <c>README.md</c> in this folder describes its files.</summary>
 internal sealed class ReleasedData
 {
-    public const string Level0 = "f12deffd/level0", Level1 = "f12deffd/level1", Level2 = "f12deffd";
+    public const string Level0 = "f12deffd/level0", Level1 = "f12deffd/level1", Level2 = "f12deffd", Level3 = "318918bd";
 
     /// <summary>The agent's own services and checks return to the catalog shortly after startup.</summary>
     private static readonly TimeSpan s_deadline = TimeSpan.FromSeconds(20);
@@ -79,13 +79,13 @@ internal sealed class ReleasedData
         return await agent.Api.Send(HttpMethod.Put, path, content);
     }
 
-    /// <summary>Waits until the key with a short TTL has expired, because the recorded responses omit it.</summary>
+    /// <summary>Waits until the keys with a short TTL have expired, because the recorded responses omit them.</summary>
     /// <param name="source"><c>data</c> or <c>snapshot</c>.</param>
     public async Task AwaitExpiryAsync(Agent agent, string source)
     {
         if (!File.Exists(GetPath("level2.json"))) return;
         TimeSpan left = TimeSpan.FromSeconds((int)Read("level2.json")[source]!["seconds_left"]!);
-        await Until.True(async () => (await GetAsync(agent, "/v1/kv/expiring")).Status == 404, "the key expires", left + s_deadline);
+        await Until.True(async () => (await GetAsync(agent, "/v1/kv/expiring?keys")).Status == 404, "the keys expire", left + (2 * s_deadline));
     }
 
     /// <summary>Waits until the agent gives each recorded response.</summary>
@@ -145,7 +145,8 @@ internal sealed class ReleasedData
         }
     }
 
-    /// <summary>A health check runs again after a restart, and a node reports the version that it runs.</summary>
+    /// <summary>A health check runs again after a restart, a node reports the version that it runs, and a peering reconnects.</summary>
     private static bool IsVolatile(JsonObject owner, string field) =>
-        field == "consul-version" || (owner.ContainsKey("CheckID") && field is "Output" or "CreateIndex" or "ModifyIndex");
+        field is "consul-version" or "StreamStatus" || (owner.ContainsKey("StreamStatus") && field == "State")
+        || (owner.ContainsKey("CheckID") && field is "Output" or "CreateIndex" or "ModifyIndex");
 }

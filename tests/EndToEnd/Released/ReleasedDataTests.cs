@@ -7,10 +7,12 @@ namespace Consul.Fast.EndToEnd.Tests.Released;
 /// <summary>Data written by a released version loads completely.</summary>
 public sealed class ReleasedDataTests
 {
-    public static TheoryData<string> WithAcls => ["35de41bc", ReleasedData.Level0, ReleasedData.Level1, ReleasedData.Level2];
+    public static TheoryData<string> WithAcls => ["35de41bc", ReleasedData.Level0, ReleasedData.Level1, ReleasedData.Level2, ReleasedData.Level3];
 
     [Theory]
     [InlineData("f527340")]
+    [InlineData("318918bd/peering/east")]
+    [InlineData("318918bd/peering/west")]
     [MemberData(nameof(WithAcls))]
     public async Task Data_directory_gives_the_recorded_responses(string release)
     {

@@ -84,6 +84,26 @@ public sealed class ReleasedLevelTests
     }
 
     [Fact]
+    public async Task Named_ports_keep_the_data_format_of_level_3_until_an_operator_raises_it()
+    {
+        const string Service = """{"Node":"extra","Address":"192.0.2.9","Service":{"Service":"extra","Ports":[{"Name":"a","Port":80,"Default":true}]}}""";
+        var data = new ReleasedData(ReleasedData.Level3);
+        using Agent agent = await data.StartAsync("data");
+        Assert.Equal(("5", false), await RegisterAsync());
+        await Until.True(() => agent.Output.Contains("named ports need state level 4"), "the warning");
+        Assert.Equal(0, (await agent.Run("operator", "raft", "raise-level", $"-token={data.Token}", "4")).Exit);
+        Assert.Equal(("6", true), await RegisterAsync());
+
+        async Task<(string Format, bool HasPorts)> RegisterAsync()
+        {
+            (await data.PutAsync(agent, "/v1/catalog/register", Service)).Expect(200);
+            JsonElement service = (await data.GetAsync(agent, "/v1/health/service/extra")).Json[0].GetProperty("Service");
+            Assert.Equal(80, service.GetProperty("Port").GetInt32());
+            return ((await File.ReadAllTextAsync(data.GetPath("data/raft/version")))[..1], service.TryGetProperty("Ports", out _));
+        }
+    }
+
+    [Fact]
     public async Task Replication_continues_from_its_stored_position()
     {
         var data = new ReleasedData("f12deffd/replication");

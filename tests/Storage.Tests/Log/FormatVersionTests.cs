@@ -15,7 +15,7 @@ public sealed class FormatVersionTests : IDisposable
         File.WriteAllText(_directory.Sub("version"), "7\n");
 
         var error = Assert.Throws<DataFormatException>(() => LogFixture.Open(_directory.Path));
-        Assert.Equal("data directory was written by a newer version (format 7, this binary supports 5)", error.Message);
+        Assert.Equal("data directory was written by a newer version (format 7, this binary supports 6)", error.Message);
     }
 
     [Theory]

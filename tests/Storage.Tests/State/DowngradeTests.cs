@@ -61,6 +61,71 @@ public sealed class DowngradeTests : IDisposable
             warnings);
     }
 
+    [Theory]
+    [InlineData(""" "TLS":{"Enabled":false},"Defaults":{"MaxConnections":1} """, "", "plain own")]
+    [InlineData(""" "TLS":{"Enabled":true} """, "", "own")]
+    [InlineData(""" "TLS":{"SDS":{"ClusterName":"c"}} """, "", "own")]
+    [InlineData(""" "ExtAuthz":{"Enabled":true} """, "", "")]
+    [InlineData(""" "Hash":1 """, """ ,"TLS":{"SDS":{"ClusterName":"c"}} """, "own")]
+    [InlineData(""" "Hash":1 """, """ ,"Future":true """, "own")]
+    [InlineData(""" "Hash":1 """, """ ,"MaxRequestHeadersKB":96 """, "plain own")]
+    public void Api_gateway_keeps_no_listener_that_would_lose_its_TLS(string gateway, string listener, string expected)
+    {
+        _level = StateFeature.SupportedLevel;
+        Restore(Entry("api-gateway", $$$"""
+            {{{gateway}}},"Listeners":[{"Name":"plain","Port":1,"Protocol":"http"{{{listener}}} },
+            {"Name":"own","Port":2,"Protocol":"http","TLS":{"Certificates":[{"Kind":"inline-certificate","Name":"c"}],"SDS":{"ClusterName":"c"} } }]
+            """));
+        var restored = (ApiGatewayConfigEntry)_fixture.State.ConfigEntry("api-gateway", "db", watches: null).Value!;
+        Assert.Equal(expected, string.Join(' ', restored.Listeners!.Select(static each => each.Name)));
+    }
+
+    [Theory]
+    [InlineData(""" "Matches":[{"Headers":[{"Match":"present","Name":"x","Invert":true}]}],"Services":[{"Name":"a"}] """, "")]
+    [InlineData(""" "Matches":[{"Headers":[{"Match":"present","Name":"x","Invert":true}]},{"Method":"GET"}],"Services":[{"Name":"a"}] """, "GET>a")]
+    [InlineData(""" "Matches":[{"Method":"GET","Headers":[{"Match":"present","Name":"x","Invert":false}]}],"Services":[{"Name":"a"}] """, "GET>a")]
+    [InlineData(""" "Filters":{"ExtAuthz":{"Enabled":true}},"Services":[{"Name":"a"}] """, ">")]
+    [InlineData(""" "Services":[{"Name":"a"},{"Name":"b","TLS":{"SDS":{"ClusterName":"c"}}}] """, ">")]
+    [InlineData(""" "Services":[{"Name":"a","Limits":{"MaxConnections":1}}] """, ">a")]
+    public void Http_route_serves_no_request_that_it_excluded(string rule, string expected)
+    {
+        _level = StateFeature.SupportedLevel;
+        Restore(Entry("http-route", $$""" "Rules":[{{{rule}}}] """));
+        Assert.Equal(expected, string.Concat(Restored<HttpRouteConfigEntry>("http-route").Rules!.Select(static rule =>
+            $"{string.Concat((rule.Matches ?? []).Select(static match => match.Method))}>{string.Concat((rule.Services ?? []).Select(static each => each.Name))}")));
+    }
+
+    [Fact]
+    public void Content_of_Consul_2_is_skipped_and_named()
+    {
+        _level = StateFeature.SupportedLevel;
+        IReadOnlyList<string> warnings = Restore(
+            Record((CommandType)45, """{"Policy":{"a":true}}"""), Entry("rate-limit", """ "Hash":1 """),
+            Entry("tcp-route", """ "Services":[{"Name":"a","TLS":{"SDS":{"ClusterName":"c"}}}] """));
+        Assert.Equal(
+            [
+                "skipped the feature gates: not supported", "skipped config entry rate-limit/db: kind not supported",
+                "tcp-route config entries: dropped unsupported fields: TLS", "config entry tcp-route/db: removed the service (unsupported: TLS)",
+            ],
+            warnings);
+        Assert.Null(Restored<TcpRouteConfigEntry>("tcp-route").Services);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(3)]
+    [InlineData(4)]
+    public void Default_of_the_named_ports_becomes_the_port_at_every_level(int level)
+    {
+        _level = level;
+        IReadOnlyList<string> warnings = Restore(Record(CommandType.Register, """
+            {"Node":"n","Address":"a","Service":{"ID":"web","Service":"web","Port":0,"Ports":[{"Name":"a","Port":1},{"Name":"b","Port":2,"Default":true}]}}
+            """));
+        NodeService service = _fixture.State.NodeService("n", "web")!;
+        Assert.Equal((2, level == 4 ? 2 : null), (service.Port, service.Ports?.Count));
+        Assert.Equal(level == 4 ? [] : ["registrations: dropped unsupported fields: Ports"], warnings);
+    }
+
     [Fact]
     public void Redirect_to_a_peer_resolves_to_no_local_instance()
     {

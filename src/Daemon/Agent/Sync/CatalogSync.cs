@@ -29,6 +29,9 @@ internal sealed class CatalogSync(
     /// </summary>
     private bool? _ownsName;
 
+    /// <summary>Whether the catalog node has a locality that this agent lacks. Written while holding <c>_turn</c>.</summary>
+    private bool _removesLocality;
+
     /// <summary>Resolves the accessor IDs of denied tokens for the log.</summary>
     public ITokenResolver Callers { private get; init; } = OpenAccess.Instance;
 
@@ -81,6 +84,7 @@ internal sealed class CatalogSync(
         if (checks.Error is not null) return checks.Error;
         Node? remote = known.Value.Node;
         _ownsName = remote is null ? null : remote.Id.Length == 0 || remote.Id == node.Id;
+        _removesLocality = remote?.Locality is not null && node.Locality is null;
         bool same = remote is not null
             && remote.Id == node.Id
             && remote.Locality == node.Locality
@@ -285,6 +289,7 @@ internal sealed class CatalogSync(
         TaggedAddresses = node.TaggedAddresses,
         NodeMeta = sent.Metadata,
         Locality = node.Locality,
+        RemovesLocality = _removesLocality,
         SkipNodeUpdate = sent.InSync,
         Token = token,
     };

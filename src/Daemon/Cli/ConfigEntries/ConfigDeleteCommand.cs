@@ -44,7 +44,8 @@ internal sealed class ConfigDeleteCommand : ConfigEntryCommand
         (ReadOnlyMemory<byte> data, string? unread) =
             await TextInput.ReadArgumentAsync(_file.Value == "-" ? "-" : "@" + _file.Value, context);
         if (unread is not null) return "Failed to load data: " + unread;
-        if (!EntryDecoder.TryParse(data, out IConfigEntry? entry, out string error)) return "Failed to decode config entry input: " + error;
+        if (!EntryDecoder.TryParse(data, EntryAuthor.Person, out IConfigEntry? entry, out string error))
+            return "Failed to decode config entry input: " + error;
         FromFile = entry;
         return null;
     }

@@ -42,7 +42,7 @@ internal sealed class ConfigWriteCommand : ClientCommand
         (ReadOnlyMemory<byte> data, string? unread) =
             await TextInput.ReadArgumentAsync(source is "-" or ['@', ..] ? source : "@" + source, context);
         if (unread is not null) return context.Fail("Failed to load data: " + unread);
-        if (!EntryDecoder.TryParse(data, out IConfigEntry? entry, out string error))
+        if (!EntryDecoder.TryParse(data, EntryAuthor.Person, out IConfigEntry? entry, out string error))
             return context.Fail("Failed to decode config entry input: " + error);
         using ConsulClient? client = Connect(context);
         if (client is null) return ExitCode.Error;

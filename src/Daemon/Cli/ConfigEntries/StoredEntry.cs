@@ -14,7 +14,8 @@ internal static class StoredEntry
     {
         error = stored.Error ?? "";
         if (stored.Status == 404) return missing;
-        if (stored.Error is not null || !EntryDecoder.TryParse(stored.Body, out IConfigEntry? entry, out error)) return null;
+        if (stored.Error is not null || !EntryDecoder.TryParse(stored.Body, EntryAuthor.Program, out IConfigEntry? entry, out error))
+            return null;
         if (!stored.TryRead(root => entry.WithIndexes(0, root.Number("ModifyIndex")), out IConfigEntry? read, out error)) return null;
         error = $"the entry is of the kind {entry.EntryKind}";
         return read as T;

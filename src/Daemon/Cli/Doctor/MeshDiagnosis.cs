@@ -56,5 +56,6 @@ internal sealed class MeshDiagnosis(DoctorClient client, Diagnosis diagnosis, Re
 
     /// <summary>Returns null for an entry that cannot be decoded, which happens only if another Consul version stores it.</summary>
     private static IConfigEntry? Decode(JsonElement entry) =>
-        EntryDecoder.TryParse(Encoding.UTF8.GetBytes(entry.GetRawText()), out IConfigEntry? decoded, out _) ? decoded : null;
+        EntryDecoder.TryParse(Encoding.UTF8.GetBytes(entry.GetRawText()), EntryAuthor.Program, out IConfigEntry? decoded, out _)
+            ? decoded : null;
 }

@@ -10,9 +10,11 @@ namespace Consul.Fast.Daemon.Cli.Init;
 /// </summary>
 internal static class BootstrapText
 {
+    private const int FirstLevelWithSetting = 3;
+
     /// <summary>Formats the file of the first servers of the primary datacenter.</summary>
     public static string FormatPrimary(string managementToken, IReadOnlyList<NewHost> hosts) =>
-        FormatNew(hosts.Count(static host => host.IsVoter), usesHighestLevel: true) + $$"""
+        FormatNew(hosts.Count(static host => host.IsVoter), StateFeature.SupportedLevel) + $$"""
 
         # The first leader creates these tokens.
         acl {
@@ -35,7 +37,7 @@ internal static class BootstrapText
     /// Formats the file of servers that replace all others. It creates no host's tokens, so a cluster that these servers form by accident
     /// denies every request without the management token.
     /// </summary>
-    public static string FormatReplacements(string managementToken, int voters) => FormatNew(voters, usesHighestLevel: false) + $$"""
+    public static string FormatReplacements(string managementToken, int voters) => FormatNew(voters, level: 0) + $$"""
 
         # If these servers find no running cluster, their first leader creates this token, for restoring a snapshot.
         acl {
@@ -47,14 +49,15 @@ internal static class BootstrapText
         """;
 
     /// <summary>Formats the settings of the first servers of any datacenter.</summary>
-    public static string FormatNew(int voters, bool usesHighestLevel) => FormatExpect(voters) + $$"""
+    /// <param name="level">The initial state level. It is left out if a release of that level lacks the setting.</param>
+    public static string FormatNew(int voters, int level) => FormatExpect(voters) + $$"""
 
         # Autopilot removes no dead server below min_quorum.
         autopilot {
           min_quorum = {{voters}}
         }
 
-        """ + (usesHighestLevel ? FormatLevel() : "");
+        """ + (level >= FirstLevelWithSetting ? FormatLevel(level) : "");
 
     /// <summary>Formats the file of servers that start from a snapshot. They count only servers with the same snapshot as peers.</summary>
     public static string FormatRebuild(int voters) => FormatExpect(voters) + $"""
@@ -68,10 +71,10 @@ internal static class BootstrapText
 
         """;
 
-    private static string FormatLevel() => $"""
+    private static string FormatLevel(int level) => $"""
 
         # Enables all features. Consul servers and older versions cannot join a cluster at this level.
-        initial_state_level = {StateFeature.SupportedLevel}
+        initial_state_level = {level}
 
         """;
 }

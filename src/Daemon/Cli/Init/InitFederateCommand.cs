@@ -54,8 +54,8 @@ internal sealed class InitFederateCommand : HostFilesCommand
         };
         var files = new NewFiles();
         foreach (NewHost host in hosts) directory.AddHostFiles(files, host, config, ca, Days);
-        bool usesHighestLevel = servers.All(static server => server.MaxStateLevel >= StateFeature.SupportedLevel);
-        directory.AddBootstrapFiles(files, hosts, BootstrapText.FormatNew(datacenter.Servers.Count, usesHighestLevel));
+        int level = servers.Select(static server => server.MaxStateLevel).Append(StateFeature.SupportedLevel).Min();
+        directory.AddBootstrapFiles(files, hosts, BootstrapText.FormatNew(datacenter.Servers.Count, level));
         await CreateTokensAndFilesAsync(primary, config, hosts, files, context.Error);
 
         context.Out.WriteLine($"Created the files and ACL tokens for datacenter {datacenter.Name}:");

@@ -25,7 +25,7 @@ internal sealed record ClusterInspection(SnapshotCompatibility Compatibility, st
             var compatibility = new SnapshotCompatibility();
             await using var state = new DowngradedState(snapshot.State, observer: compatibility.Observe);
             await state.CopyToAsync(Stream.Null, cancellation);
-            List<string> notes = [.. state.Warnings, .. compatibility.Warnings];
+            List<string> notes = [.. state.Warnings, .. compatibility.Warnings, .. compatibility.Notes];
             if (isDataDirectory) notes.Add($"is taken from the server's latest Raft snapshot; to include later changes, {Hint}");
             else if (notes.Count == 0 && compatibility.Error is null) notes.Add($"nothing in {path} will stop working");
             return new(compatibility, compatibility.Error, notes);

@@ -97,6 +97,11 @@ internal sealed class SnapshotDecodeCommand : FlagCommand
         header.RootElement.WriteTo(json);
     }
 
-    /// <summary>Also names the records of Consul's v2 API.</summary>
-    private static string GetName(CommandType type) => (int)type == 42 ? "Resource" : SnapshotStatistics.GetName(type);
+    /// <summary>Also names the records that a restore skips.</summary>
+    private static string GetName(CommandType type) => (int)type switch
+    {
+        42 => "Resource",
+        45 => "FeatureGate",
+        _ => SnapshotStatistics.GetName(type),
+    };
 }

@@ -72,6 +72,7 @@ internal sealed class SnapshotVerifyCommand : FlagCommand
         }
 
         if (state.Level is { Level: > 0 } feature) output.WriteLine($"The snapshot has state level {feature.Level}: {feature.Name}");
+        foreach (string note in compatibility.Notes) output.WriteLine($"Note: {note}");
         IReadOnlyList<string> errors = state.FindErrors(meta.Index);
         string[] warnings = [.. state.Warnings, .. compatibility.Warnings, .. errors.Take(ShownErrorsMax)];
         foreach (string warning in warnings) output.WriteLine($"Warning: {warning}");

@@ -17,7 +17,7 @@ internal static class BootstrapEntries
         for (int i = 0; i < written.Count; i++)
         {
             string? problem = null;
-            if (EntryDecoder.TryDecode(written[i], out IConfigEntry? entry, out string error))
+            if (EntryDecoder.TryDecode(written[i], EntryAuthor.Person, out IConfigEntry? entry, out string error))
             {
                 string? wrongName = ConfigEntryRules.CheckSingletonName(entry.EntryKind, entry.Name);
                 entry = ConfigEntryRules.Normalize(entry);

@@ -34,7 +34,7 @@ internal static partial class DefinitionReader
         if (ServiceMeta.Check(service.Kind, service.Meta) is { } meta) yield return $"invalid meta for service {id}: {meta}";
         if (DefinitionRules.FindWeightsError(service.Weights) is { } weights)
             yield return $"Invalid weight definition for service {id}: {weights}";
-        if (service.SocketPath.Length > 0 && (service.Address.Length > 0 || service.Port != 0))
+        if (service.SocketPath.Length > 0 && (service.Address.Length > 0 || service.Port != 0 || service.Ports is not null))
             yield return $"service {id} cannot have both socket path {service.SocketPath} and address/port";
     }
 }

@@ -19,7 +19,8 @@ internal static class ServiceConversion
         Address = definition.Address,
         TaggedAddresses = WithAddressesOfFamily(definition),
         Meta = definition.Meta,
-        Port = definition.Port,
+        Port = ServicePort.Resolve(definition.Port, definition.Ports),
+        Ports = definition.Ports,
         SocketPath = definition.SocketPath,
         Weights = definition.Weights ?? ServiceWeights.Default,
         EnableTagOverride = definition.EnableTagOverride,
@@ -50,7 +51,7 @@ internal static class ServiceConversion
     {
         if (!IPAddress.TryParse(definition.Address, out IPAddress? address)) return definition.TaggedAddresses;
         string suffix = address.AddressFamily == AddressFamily.InterNetworkV6 ? Ipv6Suffix : Ipv4Suffix;
-        var own = new ServiceAddress(definition.Address, definition.Port);
+        var own = new ServiceAddress(definition.Address, ServicePort.Resolve(definition.Port, definition.Ports));
         KeyValuePair<string, ServiceAddress>[] defaults = [new("lan" + suffix, own), new("wan" + suffix, own)];
         return SortedMap<ServiceAddress>.Create(defaults.Concat(definition.TaggedAddresses ?? SortedMap<ServiceAddress>.Empty));
     }

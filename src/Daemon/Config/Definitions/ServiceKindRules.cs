@@ -26,6 +26,7 @@ internal static class ServiceKindRules
         var errors = new List<string>();
         if (service.Kind == ServiceKinds.ConnectProxy) AddProxyErrors(service, errors);
         else if (ServiceKinds.IsProxy(service.Kind)) AddGatewayErrors(service, errors);
+        NamedPortRules.AddErrors(service, errors);
         ServiceProxy proxy = service.Proxy;
         if (ProxySettingsRules.Check(proxy.MutualTlsMode, proxy.AccessLogs, proxy.EnvoyExtensions) is { } error)
             errors.Add($"Proxy.{error}");

@@ -4,19 +4,19 @@ using Consul.Fast.Storage.ConfigEntries;
 
 namespace Consul.Fast.Daemon.Config.Entries;
 
-/// <summary>Decodes a config entry from user-written JSON or HCL. Never throws.</summary>
+/// <summary>Decodes a config entry from JSON or HCL. Never throws.</summary>
 internal static class EntryDecoder
 {
-    /// <summary>Parses and decodes the content of a file.</summary>
-    public static bool TryParse(ReadOnlyMemory<byte> content, [NotNullWhen(true)] out IConfigEntry? entry, out string error)
+    /// <summary>Parses and decodes a file or a response.</summary>
+    public static bool TryParse(ReadOnlyMemory<byte> content, EntryAuthor author, [NotNullWhen(true)] out IConfigEntry? entry, out string error)
     {
         entry = null;
-        return FileSource.TryParseRaw(content, out ConfigObject? written, out error) && TryDecode(written, out entry, out error);
+        return FileSource.TryParseRaw(content, out ConfigObject? written, out error) && TryDecode(written, author, out entry, out error);
     }
 
     /// <param name="written">The parsed input, with the keys as written.</param>
     /// <param name="error">The error message if decoding fails.</param>
-    public static bool TryDecode(ConfigObject written, [NotNullWhen(true)] out IConfigEntry? entry, out string error)
+    public static bool TryDecode(ConfigObject written, EntryAuthor author, [NotNullWhen(true)] out IConfigEntry? entry, out string error)
     {
         entry = null;
         error = "Payload does not contain a kind/Kind key at the top level";
@@ -26,7 +26,7 @@ internal static class EntryDecoder
         if (written[key] is not string kind) return false;
         error = ConfigEntryRules.InvalidKind(kind);
         if (EntryReaders.Find(kind) is not { } read) return false;
-        var errors = new EntryErrors();
+        var errors = new EntryErrors(kind, author);
         IConfigEntry found = EntryFields.Read(written, "", errors, read);
         error = errors.Text ?? "";
         if (error.Length > 0) return false;

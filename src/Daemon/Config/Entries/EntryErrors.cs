@@ -1,7 +1,7 @@
 namespace Consul.Fast.Daemon.Config.Entries;
 
 /// <summary>Collects the errors found while decoding a config entry.</summary>
-internal sealed class EntryErrors
+internal sealed class EntryErrors(string kind, EntryAuthor author)
 {
     private readonly List<string> _errors = [];
     private readonly List<string> _unknown = [];
@@ -14,13 +14,9 @@ internal sealed class EntryErrors
 
     public void Add(string error) => _errors.Add(error);
 
-    /// <param name="feature">The Enterprise feature that the key belongs to, as a plural noun.</param>
-    public void AddUnknown(string path, string? feature = null)
+    /// <inheritdoc cref="UnknownEntryKey.GetError" path="/param"/>
+    public void AddUnread(string parent, string key, object? value)
     {
-        // Ignore these keys, because users write back entries that they have read.
-        if (path is "CreateIndex" or "ModifyIndex" or "Kind" or "kind") return;
-        if (path.EndsWith("namespace", StringComparison.OrdinalIgnoreCase)) feature = "namespaces";
-        string remark = feature is null ? "" : $", {feature} are a consul enterprise feature";
-        _unknown.Add($"invalid config key \"{path}\"{remark}");
+        if (UnknownEntryKey.GetError(kind, author, parent, key, value) is { } error) _unknown.Add(error);
     }
 }

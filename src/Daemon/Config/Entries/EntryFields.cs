@@ -41,7 +41,7 @@ internal sealed class EntryFields
         fields.CheckPartition();
         for (int i = 0; i < fields._read.Length; i++)
         {
-            if (!fields._read[i]) fields.AddUnread(source.Pairs[i].Key, source.Pairs[i].Value);
+            if (!fields._read[i]) errors.AddUnread(path, source.Pairs[i].Key, source.Pairs[i].Value);
         }
 
         return value;
@@ -208,39 +208,6 @@ internal sealed class EntryFields
         const string Name = "Partition";
         if (Unsupported.CheckPartition(Text(Name, Name)) is { } error) _errors.Add($"'{GetPath(Name)}': {error}");
     }
-
-    /// <summary>Reports a key that no reader requested. Keys of Enterprise features are accepted if they request nothing.</summary>
-    private void AddUnread(string key, object? value)
-    {
-        const string FailoverPolicies = "failover policies";
-        string? feature = key.Replace("_", "", StringComparison.Ordinal).ToUpperInvariant() switch
-        {
-            "SAMENESSGROUP" => "sameness groups",
-            "FAILOVERPOLICY" => FailoverPolicies,
-            "POLICY" when _path.StartsWith("Failover[", StringComparison.Ordinal) => FailoverPolicies,
-            "PRIORITIZEBYLOCALITY" => "locality priorities",
-            "RATELIMITS" => "rate limits",
-            _ => null,
-        };
-        bool isDefault = IsEmpty(value) || (feature == FailoverPolicies && IsSequential(value));
-        if (feature is null || !isDefault) _errors.AddUnknown(GetPath(key), feature);
-    }
-
-    /// <summary>Whether a failover policy only names the default mode, in which the targets are tried in their order.</summary>
-    private static bool IsSequential(object? policy) => policy switch
-    {
-        ConfigObject map => map.Pairs.All(static pair =>
-            IsEmpty(pair.Value) || (pair.Key.Equals("Mode", StringComparison.OrdinalIgnoreCase) && pair.Value is "sequential")),
-        List<object?> blocks => blocks.TrueForAll(IsSequential),
-        _ => false,
-    };
-
-    private static bool IsEmpty(object? value) => value switch
-    {
-        ConfigObject map => map.Pairs.All(static pair => IsEmpty(pair.Value)),
-        List<object?> list => list.TrueForAll(IsEmpty),
-        _ => value is null or "" or 0L or 0.0,
-    };
 
     private string GetPath(string name) => _path.Length == 0 ? name : $"{_path}.{name}";
 

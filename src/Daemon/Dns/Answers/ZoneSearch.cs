@@ -222,6 +222,7 @@ internal sealed class ZoneSearch : IAliases
         if (found.Error is { } error) return Fail(error, lookup);
         if (lookup.Note(found.Value)) return ZoneResult.Empty;
         IReadOnlyList<CheckServiceNode> usable = ServiceHealth.Usable(found.Value, lookup.Settings.Config.OnlyPassing);
+        if (name.Port.Length > 0) usable = NamedPortSelection.Select(usable, name.Port);
         if (usable.Count == 0) return ZoneResult.Unknown;
         uint ttl = lookup.Settings.ServiceTtl(name.Subject);
         string datacenter = name.Peer.Length > 0 ? "" : request.Datacenter;

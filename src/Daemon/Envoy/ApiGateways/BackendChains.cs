@@ -22,7 +22,7 @@ internal static class BackendChains
     }
 
     /// <summary>Returns a chain that starts with one splitter. A service's weight multiplies the weights of its own splitter.</summary>
-    /// <param name="backends">At least one service, with its chain from <see cref="WithoutRouter"/>.</param>
+    /// <param name="backends">At least one service, with its effective weight and its chain from <see cref="WithoutRouter"/>.</param>
     public static CompiledDiscoveryChain Split(IReadOnlyList<(HttpRouteService Service, CompiledDiscoveryChain Chain)> backends)
     {
         (HttpRouteService Service, DiscoverySplit Split)[] legs =
@@ -31,7 +31,7 @@ internal static class BackendChains
                from split in backend.Chain.GetNode(backend.Chain.StartNode).Splits ?? [new(100, backend.Chain.StartNode)]
                select (backend.Service, split),
         ];
-        int[] weights = Normalize([.. legs.Select(static leg => (double)Math.Max(leg.Service.Weight, 1) * leg.Split.Weight)]);
+        int[] weights = Normalize([.. legs.Select(static leg => (double)leg.Service.Weight * leg.Split.Weight)]);
         var splitter = new DiscoveryGraphNode
         {
             Type = DiscoveryGraphNode.Splitter,

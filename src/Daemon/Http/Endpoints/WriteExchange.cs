@@ -13,8 +13,9 @@ internal static class WriteExchange
     /// <summary>Decodes the body as a single object. <c>IsRead</c> is false if an error response has been set.</summary>
     /// <param name="errorPrefix">The prefix for decoding errors.</param>
     /// <param name="typeName">The type name used in error messages.</param>
+    /// <param name="ignored">A text field of newer Consul versions that is dropped with a warning.</param>
     public static async ValueTask<(bool IsRead, T Value)> DecodeAsync<T>(
-        this HttpExchange exchange, string errorPrefix, string typeName, Func<JsonFields, T> decode)
+        this HttpExchange exchange, string errorPrefix, string typeName, Func<JsonFields, T> decode, string? ignored = null)
         where T : class
     {
         T value = null!;
@@ -22,6 +23,7 @@ internal static class WriteExchange
         {
             var fields = new JsonFields(root, typeName);
             value = decode(fields);
+            if (ignored is not null && fields.String(ignored).Length > 0) exchange.Warn($"{ignored} is ignored: it is not supported");
             error = CatalogInput.GetError(fields);
         }
 

@@ -2,6 +2,7 @@ using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Net.MsgPack;
 using Consul.Fast.Storage.ConfigEntries;
+using Consul.Fast.Storage.State.Downgrade;
 
 namespace Consul.Fast.Daemon.Rpc.Methods;
 
@@ -15,8 +16,11 @@ internal static class ConfigEntryMethods
 
     /// <summary>Creates or updates an entry. Returns false if a check-and-set fails.</summary>
     public static readonly WriteMethod<ConfigEntryRequest, bool> Apply = new(
-        "ConfigEntry.Apply", RpcScheduling.ThreadPool, ConfigEntryRequestCodec.Write, ReadRequest, ReplyForm.Flag)
+        "ConfigEntry.Apply", RpcScheduling.ThreadPool, ConfigEntryRequestCodec.Write, ReadWholeRequest, ReplyForm.Flag)
     {
+        // A newer agent could otherwise store an entry without the field that restricts it, such as a gateway without its TLS.
+        Check = static request => request.UnknownFields.Length == 0 ? null
+            : $"{InvalidPrefix}{request.Entry.EntryKind}/{request.Entry.Name} has fields that are not supported: {request.UnknownFields}",
         Access = new("service:write, operator:write or intention:write, by kind") { IsByService = true },
         Redirect = InPrimary,
         Audit = static (log, request, applied) => AuditEntry(log, "set", request, applied),
@@ -84,6 +88,14 @@ internal static class ConfigEntryMethods
     public static bool IsUnknownKind(string error) => error.Contains("invalid config entry kind", StringComparison.Ordinal);
 
     private static ConfigEntryRequest ReadRequest(ref MsgPackReader reader) => ConfigEntryRequestCodec.Read(ref reader)!;
+
+    private static ConfigEntryRequest ReadWholeRequest(ref MsgPackReader reader)
+    {
+        MsgPackReader start = reader;
+        ConfigEntryRequest request = ReadRequest(ref reader);
+        return reader.Failed ? request
+            : request with { UnknownFields = string.Join(", ", UnknownEntryFields.FindNames(start.ReadEncoded(), request)) };
+    }
 
     private static RpcResult<ConfigEntryRequest> InPrimary(ConfigEntryRequest request, PrimaryRouting here)
     {

@@ -9,6 +9,7 @@ public sealed record GrpcPeeringName([property: Field(Number = 1)] string Name, 
 [ConsulStruct]
 public sealed record GrpcPeeringReply([property: Field(Number = 1)] ClusterPeering? Peering);
 
+/// <summary>The request to list the peerings, or the exported services.</summary>
 [ConsulStruct]
 public sealed record GrpcPeeringListRequest([property: Field(Number = 1)] string Partition);
 
@@ -28,3 +29,6 @@ public sealed record GrpcTrustBundleListRequest(
 [ConsulStruct]
 public sealed record GrpcTrustBundleList(
     [property: Field(Number = 1)] ulong Index, [property: Field(Number = 2)] IReadOnlyList<PeeringTrustBundle>? Bundles);
+
+[ConsulStruct]
+public sealed record GrpcExportedServiceList([property: Field(Number = 1)] IReadOnlyList<ResolvedExportedService>? Services);

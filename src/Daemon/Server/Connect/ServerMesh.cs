@@ -49,7 +49,7 @@ internal sealed record ServerMesh(
         MethodTable methods, IServerContext server, BlockingQuery queries, CommandProposer commands, ILoggerFactory loggers)
     {
         new ConfigEntryService(server, queries, commands, loggers.CreateLogger("agent.server.config_entry")).AddTo(methods);
-        new IntentionService(server, queries, commands).AddTo(methods);
+        new IntentionService(server, queries, commands, loggers.CreateLogger("agent.server.intentions")).AddTo(methods);
         new MeshViewService(server, queries).AddTo(methods);
         new PeerTrustService(queries, server.Config.Connect.PeeringEnabled).AddTo(methods);
         new DiscoveryChainService(server, queries).AddTo(methods);

@@ -11,10 +11,11 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Server.Grpc;
 
-/// <summary>Consul's <c>PeeringService</c> for client agents, which translates to <see cref="PeeringMethods"/>. Thread safe.</summary>
+/// <summary>Translates the gRPC calls of Consul's client agents to <see cref="PeeringMethods"/>. Thread safe.</summary>
 internal sealed class PeeringGrpcService(RpcServices services, BlockingQuery queries, ITokenResolver tokens)
 {
     private const string Service = "/hashicorp.consul.internal.peering.PeeringService/";
+    private const string ExportsMethod = "/hashicorp.consul.internal.configentry.ConfigEntryService/GetResolvedExportedServices";
 
     public void AddTo(GrpcRouter router) => router
         .Add(Service + "GenerateToken", PeeringGenerateTokenRequestProtobuf.Read, GenerateTokenAsync)
@@ -23,7 +24,8 @@ internal sealed class PeeringGrpcService(RpcServices services, BlockingQuery que
         .Add(Service + "PeeringList", GrpcPeeringListRequestProtobuf.Read, ListAsync)
         .Add(Service + "PeeringDelete", GrpcPeeringNameProtobuf.Read, DeleteAsync)
         .Add(Service + "TrustBundleRead", GrpcPeeringNameProtobuf.Read, ReadBundleAsync)
-        .Add(Service + "TrustBundleListByService", GrpcTrustBundleListRequestProtobuf.Read, ListBundlesAsync);
+        .Add(Service + "TrustBundleListByService", GrpcTrustBundleListRequestProtobuf.Read, ListBundlesAsync)
+        .Add(ExportsMethod, GrpcPeeringListRequestProtobuf.Read, ListExportsAsync);
 
     private async ValueTask<GrpcStatus> GenerateTokenAsync(Http2Stream stream, PeeringGenerateTokenRequest request)
     {
@@ -76,6 +78,14 @@ internal sealed class PeeringGrpcService(RpcServices services, BlockingQuery que
         RpcResult<IReadOnlyList<PeeringTrustBundle>> found = await services.CallAsync(PeeringMethods.TrustBundlesByService, request);
         found = await ReplaceUnavailableAsync(found, request);
         return await ReplyAsync(stream, found, new GrpcTrustBundleList(found.Meta.Index, found.Value), GrpcTrustBundleListProtobuf.Write);
+    }
+
+    private async ValueTask<GrpcStatus> ListExportsAsync(Http2Stream stream, GrpcPeeringListRequest list)
+    {
+        if (CheckTenancy(list.Partition) is { } unsupported) return unsupported;
+        RpcResult<IReadOnlyList<ResolvedExportedService>> found =
+            await services.CallAsync(PeeringMethods.ResolvedExports, ReadOptions(stream, new DcSpecificRequest()));
+        return await ReplyAsync(stream, found, new GrpcExportedServiceList(found.Value), GrpcExportedServiceListProtobuf.Write);
     }
 
     /// <summary>

@@ -15,12 +15,14 @@ using Consul.Fast.Storage.ConfigEntries.Core;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
 using Consul.Fast.Storage.Watches;
+using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Intentions;
 
 /// <summary>The <c>Intention</c> RPC endpoint. Thread safe.</summary>
-internal sealed class IntentionService(IServerContext server, BlockingQuery queries, CommandProposer commands)
+internal sealed class IntentionService(IServerContext server, BlockingQuery queries, CommandProposer commands, ILogger logger)
 {
+    private readonly OlderAgentIntentions _older = new(logger);
     private readonly IMetricSeries _applied = server.Metrics.Series(MetricKind.Sample, "intention.apply");
 
     public void AddTo(MethodTable table) => table
@@ -114,7 +116,7 @@ internal sealed class IntentionService(IServerContext server, BlockingQuery quer
         return queries.RunAsync(
             request,
             (Entries: entries, request.Match?.IsSource, request.KnowsNewerConditions, request.KnowsPeers,
-                IsNewerConsul: request.Match?.WithSamenessGroups is not null),
+                IsNewerConsul: request.Match?.WithSamenessGroups is not null, Older: _older),
             static (state, a, watches) =>
             {
                 QueryResult<IReadOnlyList<PeeringTrustBundle>> bundles = a.KnowsPeers ? state.TrustBundles(watches) : new(0, []);
@@ -126,7 +128,7 @@ internal sealed class IntentionService(IServerContext server, BlockingQuery quer
                         state.IntentionsFor(entry.Name, a.IsSource == true, watches, withPeers: a.KnowsPeers || a.IsNewerConsul);
                     index = Math.Max(index, found.Index);
                     IReadOnlyList<Intention> shown = a.KnowsNewerConditions
-                        ? found.Value : [.. found.Value.Select(intention => IntentionList.ForOlderAgents(intention, a.IsNewerConsul))];
+                        ? found.Value : [.. found.Value.Select(intention => a.Older.Convert(intention, a.IsNewerConsul))];
                     matches.Add(shown.Count == 0 ? null : shown);
                 }
 

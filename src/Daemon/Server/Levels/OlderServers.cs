@@ -31,11 +31,12 @@ internal sealed class OlderServers
     public static OlderServers Read(ClusterState state)
     {
         if (state.SystemMetadata(SystemMetadataEntry.OlderServers, watches: null) is { } text) return Parse(text);
-        return IsCreatedByThisRelease(state) ? None : None.WithMembers([state.Level == 0 ? 0 : UnrecordedReleaseLevel]);
+        return GetCreatorLevel(state) > 0 ? None : None.WithMembers([state.Level == 0 ? 0 : UnrecordedReleaseLevel]);
     }
 
-    /// <summary>Returns whether the state comes from Consul or an earlier release, or whether such a server has been a member.</summary>
-    public static bool IsInherited(ClusterState state) => !IsCreatedByThisRelease(state) || !Read(state)._replacedAt.IsEmpty;
+    /// <summary>Returns whether a version that does not support a level has created the state, or has been a member.</summary>
+    public static bool IsInherited(ClusterState state, int level) =>
+        GetCreatorLevel(state) < level || Read(state)._replacedAt.Keys.Any(supported => supported < level);
 
     /// <summary>Returns whether no leader has initialized the state. The leaders of all versions store at least one of these two.</summary>
     public static bool IsUninitialized(ClusterState state) =>
@@ -60,8 +61,10 @@ internal sealed class OlderServers
     /// <summary>Formats the record as <c>LEVEL=SECONDS</c> pairs, separated by spaces.</summary>
     public string Format() => string.Join(' ', _replacedAt.Select(static row => FormattableString.Invariant($"{row.Key}={row.Value}")));
 
-    private static bool IsCreatedByThisRelease(ClusterState state) =>
-        state.SystemMetadata(SystemMetadataEntry.CreatedAtLevel, watches: null) is not null || IsUninitialized(state);
+    /// <summary>Returns the highest level of the release that created the state, or 0 if that version did not record it.</summary>
+    private static int GetCreatorLevel(ClusterState state) =>
+        int.TryParse(state.SystemMetadata(SystemMetadataEntry.CreatedAtLevel, watches: null), CultureInfo.InvariantCulture, out int level)
+            ? level : IsUninitialized(state) ? StateFeature.SupportedLevel : 0;
 
     /// <remarks>A malformed pair counts as a member of level 0, which errs on the side of holding the level.</remarks>
     private static OlderServers Parse(string text)

@@ -20,7 +20,7 @@ internal sealed class StateLevelRules(ClusterState state, IReadOnlyList<(string 
         StateFeature required = request.Required;
         if (required.Level > decision.Level)
         {
-            bool isStoredAsIs = required.IsStoredByOlderServers && OlderServers.IsInherited(state);
+            bool isStoredAsIs = required.IsStoredByOlderServers && OlderServers.IsInherited(state, required.Level);
             string? error = isStoredAsIs ? CheckServers(required) : CheckWrite(required, request.IsUnprivileged);
             if (error is not null) return decision with { Error = error };
             if (!isStoredAsIs) decision = new LevelDecision(required.Level, required);
@@ -47,7 +47,7 @@ internal sealed class StateLevelRules(ClusterState state, IReadOnlyList<(string 
     /// the programs of an inherited cluster may send them without anyone having chosen the feature.
     /// </summary>
     public string? CheckOptional(StateFeature feature, bool isUnprivileged = false) =>
-        OlderServers.IsInherited(state)
+        OlderServers.IsInherited(state, feature.Level)
             ? CheckOperator(feature) ?? FormatError(feature, "which a cluster from Consul or an earlier release does not raise for them")
             : CheckWrite(feature, isUnprivileged);
 

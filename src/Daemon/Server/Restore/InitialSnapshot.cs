@@ -40,7 +40,7 @@ internal sealed class InitialSnapshot : IDisposable
         using DowngradedState state = OpenState();
         Checksum = Convert.ToHexStringLower(SHA256.HashData(state), 0, ChecksumBytes);
         Content = state.Level.Highest;
-        Warnings = [.. state.Warnings, .. compatibility.Warnings];
+        Warnings = [.. state.Warnings, .. compatibility.Warnings, .. compatibility.Notes];
         if (omitsPeerings) Warnings = [SnapshotCompatibility.DescribeOmittedPeerings($"max_state_level is {maxStateLevel}"), .. Warnings];
     }
 

@@ -61,7 +61,7 @@ export function apiGateway({ dc, name, signal, draw }) {
   function rule({ Matches, Services }) {
     const all = Services ?? [], total = all.reduce((sum, each) => sum + each.Weight, 0);
     return h('p', {}, Matches?.length ? Matches.map(describe).join(' or ') : 'everything', all.length ? ' → ' : ' → status 500',
-      all.map((each, at) => [at > 0 && ', ', h('a', { href: link(dc, 'services', each.Name) }, each.Name), all.length > 1 && ` ${Math.round(100 * each.Weight / total)} %`]));
+      all.map((each, at) => [at > 0 && ', ', h('a', { href: link(dc, 'services', each.Name) }, each.Name), all.length > 1 && ` ${Math.round(100 * (total ? each.Weight / total : 1 / all.length))} %`]));
   }
 
   onRights(draw, signal);

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Runtime.CompilerServices;
 using Consul.Fast.Net.MsgPack;
 
@@ -39,10 +40,14 @@ public sealed class RpcMethod<TRequest, TReply> : RpcMethod
     /// <summary>Null if all RPCs run immediately.</summary>
     public IRpcAdmission<TRequest>? Admission { get; init; }
 
+    /// <summary>Receives each decoded request with its caller's address, before it is served. Null for none.</summary>
+    public Action<TRequest, IPAddress>? Inspect { get; init; }
+
     public override ValueTask InvokeAsync(RpcCall call)
     {
         ArgumentNullException.ThrowIfNull(call);
         if (!TryDecode(call, out TRequest request)) return default;
+        Inspect?.Invoke(request, call.Remote.Address);
         return Admission is { } admission && admission.MustQueue(request)
             ? admission.QueueAsync(call, request, _serve) : ServeAsync(call, request);
     }

@@ -81,8 +81,13 @@ public static class IntentionList
         (knowsJwt ? HasNewerHeaderMatches(intention) : HasNewerConditions(intention))
             ? intention with { Action = SourceIntention.Deny, Permissions = null, Jwt = null } : intention;
 
-    private static bool HasNewerHeaderMatches(Intention intention) => (intention.Permissions ?? []).Any(
-        static permission => (permission.Http?.Header ?? []).Any(static header => header.Contains.Length > 0 || header.IgnoreCase));
+    /// <summary>Returns whether the intention uses <c>Contains</c> or <c>IgnoreCase</c>.</summary>
+    public static bool HasNewerHeaderMatches(Intention intention)
+    {
+        ArgumentNullException.ThrowIfNull(intention);
+        return (intention.Permissions ?? []).Any(
+            static permission => (permission.Http?.Header ?? []).Any(static header => header.Contains.Length > 0 || header.IgnoreCase));
+    }
 
     private static Intention Flatten(ServiceIntentionsConfigEntry entry, SourceIntention source)
     {

@@ -26,9 +26,9 @@ internal static class GatewayRouteRules
                 Method = match.Method.ToUpperInvariant(),
                 Path = match.Path.Match.Length == 0 ? new HttpRoutePathMatch { Match = "prefix", Value = "/" } : match.Path,
             }),
-            Services = EntryLists.Convert(rule.Services, static service => service with
+            Services = EntryLists.Convert(rule.Services, service => service with
             {
-                Weight = Math.Max(service.Weight, 1),
+                Weight = rule.GetWeight(service),
                 Filters = service.Filters with { Jwt = null },
             }),
         }),

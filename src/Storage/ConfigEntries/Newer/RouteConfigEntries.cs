@@ -87,6 +87,13 @@ public sealed record HttpRouteRule
     public IReadOnlyList<HttpRouteMatch>? Matches { get; init; }
 
     public IReadOnlyList<HttpRouteService>? Services { get; init; }
+
+    /// <summary>Returns the effective weight of one of the services. Weight 0 drains a service, unless all of them have it.</summary>
+    public long GetWeight(HttpRouteService service)
+    {
+        ArgumentNullException.ThrowIfNull(service);
+        return service.Weight == 0 && Services?.Any(static other => other.Weight != 0) == true ? 0 : Math.Max(service.Weight, 1);
+    }
 }
 
 [ConsulStruct("HTTPService")]

@@ -33,6 +33,10 @@ public sealed record NodeService
     [Field(OmitEmpty = true, Number = 7)]
     public long Port { get; init; }
 
+    // Consul's protobuf number is unknown. Its subscribers skip this one.
+    [Field(OmitEmpty = true, NotInFilter = true, Number = 1001, Level = ServicePort.Level, Describes = true, Feature = ServicePort.Feature)]
+    public IReadOnlyList<ServicePort>? Ports { get; init => field = OptionalBlock.OrNull(value); }
+
     [Field(OmitEmpty = true, Number = 17)]
     public string SocketPath { get; init; } = "";
 
@@ -61,6 +65,9 @@ public sealed record NodeService
     public ulong CreateIndex { get; init; }
 
     public ulong ModifyIndex { get; init; }
+
+    /// <summary>Sets a missing <see cref="Port"/> to the default of the named ports.</summary>
+    public NodeService WithDefaultPort() => ServicePort.Resolve(Port, Ports) is var port && port == Port ? this : this with { Port = port };
 }
 
 [ConsulStruct]

@@ -29,6 +29,9 @@ public sealed record ServiceDefinition
 
     public long Port { get; init; }
 
+    [Field(OmitEmpty = true, Level = ServicePort.Level, Describes = true, Feature = ServicePort.Feature)]
+    public IReadOnlyList<ServicePort>? Ports { get; init => field = OptionalBlock.OrNull(value); }
+
     public string SocketPath { get; init; } = "";
 
     /// <summary>The single check of an HTTP API registration. In config files it is merged into <see cref="Checks"/>.</summary>

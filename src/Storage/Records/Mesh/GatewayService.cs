@@ -67,6 +67,10 @@ public sealed record GatewayService
     [Field(OmitEmpty = true, OmitEmptyInMsgPack = true, NotInFilter = true)]
     public string ServiceKind { get; init; } = "";
 
+    /// <summary>Whether a terminating gateway rewrites the <c>Host</c> header. Set on read, for Consul's agents.</summary>
+    [Field(OmitEmpty = true, OmitEmptyInMsgPack = true, NotInFilter = true)]
+    public bool AutoHostRewrite { get; init; }
+
     public ulong CreateIndex { get; init; }
 
     public ulong ModifyIndex { get; init; }

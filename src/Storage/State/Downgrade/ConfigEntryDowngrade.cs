@@ -9,9 +9,6 @@ namespace Consul.Fast.Storage.State.Downgrade;
 /// </summary>
 internal sealed class ConfigEntryDowngrade(IConfigEntry entry, UnknownFields unknown, DowngradeReport report)
 {
-    /// <summary>Newer versions store a hash of the content in every entry.</summary>
-    private const string Harmless = "Hash";
-
     private const string EmptySubsetName = "unsupported-redirect";
 
     /// <summary>Matches no instance, because every instance has an ID.</summary>
@@ -20,20 +17,21 @@ internal sealed class ConfigEntryDowngrade(IConfigEntry entry, UnknownFields unk
     /// <returns>Null if the entry must be left out.</returns>
     public IConfigEntry? Apply()
     {
-        report.AddFields($"{entry.EntryKind} config entries", unknown.AllNames.Where(IsRelevant));
-        if (!unknown.AllNames.Any(IsRelevant)) return entry;
+        report.AddFields($"{entry.EntryKind} config entries", unknown.AllNames);
+        if (!unknown.Any) return entry;
         return entry switch
         {
             ServiceIntentionsConfigEntry intentions =>
-                new IntentionDowngrade(Report).Apply(intentions, unknown, [.. unknown.Names.Where(IsRelevant), .. unknown["JWT"].AllNames]),
+                new IntentionDowngrade(Report).Apply(intentions, unknown, [.. unknown.Names, .. unknown["JWT"].AllNames]),
             ServiceResolverConfigEntry resolver => RemoveRedirect(RemoveFailover(resolver)),
             ServiceConfigEntry defaults => RemovePeerOverrides(defaults),
             IngressGatewayConfigEntry gateway => RemoveTlsListeners(gateway),
+            ApiGatewayConfigEntry gateway => new ApiGatewayDowngrade(Report).Apply(gateway, unknown),
+            HttpRouteConfigEntry route => new ApiGatewayDowngrade(Report).Apply(route, unknown),
+            TcpRouteConfigEntry route => new ApiGatewayDowngrade(Report).Apply(route, unknown),
             _ => entry,
         };
     }
-
-    private static bool IsRelevant(string field) => field != Harmless;
 
     /// <summary>Without its redirect, the resolver would select the local instances of its own name, so every subset is emptied.</summary>
     private ServiceResolverConfigEntry RemoveRedirect(ServiceResolverConfigEntry resolver)

@@ -53,7 +53,7 @@ internal sealed class RecordDowngrade(int level, Action<object>? observer)
         _ => _newer.TrySkip(type, record) is null ? default : record,
     };
 
-    /// <summary>Whether known content may have to be left out. If not, a record without unknown fields passes byte for byte.</summary>
+    /// <summary>Whether known content may have to be left out. If not, an unchanged record without unknown fields keeps its bytes.</summary>
     private bool IsLowering => level < StateFeature.SupportedLevel;
 
     /// <summary>Whether the result is for servers that maintain neither virtual IPs nor session checks.</summary>
@@ -71,7 +71,7 @@ internal sealed class RecordDowngrade(int level, Action<object>? observer)
         var unknown = UnknownFields.Find(record, Encode(_scratch, value, write));
         if (unknown.Any) _report.AddFields(kind, unknown.AllNames);
         if ((restrict is null ? value : restrict(value, unknown)) is not { } retained) return default;
-        if (!unknown.Any && !IsLowering) return Keep(record, value);
+        if (!unknown.Any && !IsLowering && EqualityComparer<T>.Default.Equals(retained, value)) return Keep(record, value);
         ReadOnlySpan<byte> encoded = Encode(_scratch, retained, write);
         if (_scratch.Required.Level <= level) return Keep(encoded, retained);
         _newer.Skip($"skipped {{count}} {kind} that need state level {_scratch.Required.Level}");
@@ -170,7 +170,7 @@ internal sealed class RecordDowngrade(int level, Action<object>? observer)
     {
         var reader = new MsgPackReader(record);
         if (ConfigEntryRequestCodec.Read(ref reader) is not { } request) return record;
-        var unknown = UnknownFields.Find(UnwrapEntry(record), UnwrapEntry(Encode(_scratch, request, ConfigEntryRequestCodec.Write)));
+        UnknownFields unknown = UnknownEntryFields.Find(record, Encode(_scratch, request, ConfigEntryRequestCodec.Write));
         if (_scratch.Required.Level > level)
         {
             string name = $"{request.Entry.EntryKind}/{request.Entry.Name}";
@@ -179,6 +179,7 @@ internal sealed class RecordDowngrade(int level, Action<object>? observer)
         }
 
         if (!unknown.Any && !IsLevelZero) return Keep(record, request.Entry);
+        unknown = unknown.Except(UnknownEntryFields.GetDerived(request.Entry));
         return new ConfigEntryDowngrade(request.Entry, unknown, _report).Apply() is { } retained
             ? Keep(Encode(_scratch, request with { Entry = retained }, ConfigEntryRequestCodec.Write), retained) : default;
     }
@@ -192,6 +193,7 @@ internal sealed class RecordDowngrade(int level, Action<object>? observer)
             return null;
         }
 
+        if (request.Service is { Port: 0, Ports: not null }) request = request with { Service = request.Service.WithDefaultPort() };
         if (!unknown.Any && !IsLevelZero) return request;
         if (IsLevelZero) request = Lower(request);
         if (request.Service is not { Proxy.Upstreams: { } upstreams } service) return request;
@@ -236,16 +238,6 @@ internal sealed class RecordDowngrade(int level, Action<object>? observer)
         bool isRemote = unknown.Names.Intersect(["SourcePeer", "SourcePartition", "DestinationPartition"]).Any();
         _report.AddChange($"legacy intention {intention.Id}", isRemote ? "removed" : "its source is now denied", unknown.AllNames);
         return isRemote ? null : intention with { Action = SourceIntention.Deny, Permissions = null };
-    }
-
-    /// <summary>Returns the map of the entry inside a record; see <see cref="ConfigEntryRequestCodec"/>.</summary>
-    private static ReadOnlySpan<byte> UnwrapEntry(ReadOnlySpan<byte> record)
-    {
-        var request = new MsgPackReader(new MsgPackReader(record).ReadBytesInPlace(out _));
-        request.Skip();
-        if (!UnknownFields.TryGetValue(request.ReadEncoded(), "Entry"u8, out ReadOnlySpan<byte> entry)) return default;
-        var reader = new MsgPackReader(entry);
-        return reader.Peek() == MsgPackKind.Map ? entry : reader.ReadBytesInPlace(out _);
     }
 
     private static ReadOnlySpan<byte> Encode<T>(LevelBuffer output, T value, MsgPackCollections.ItemWriter<T> write)

@@ -35,6 +35,15 @@ internal sealed class UnknownFields
     /// <param name="known">The value after decoding and encoding it again.</param>
     public static UnknownFields Find(ReadOnlySpan<byte> original, ReadOnlySpan<byte> known) => Find(original, known, depth: 0) ?? s_none;
 
+    /// <summary>Returns the tree without some fields of the value itself.</summary>
+    public UnknownFields Except(IEnumerable<string> names)
+    {
+        var rest = new UnknownFields();
+        rest._names.AddRange(_names.Except(names));
+        foreach ((string key, UnknownFields child) in _children.ExceptBy(names, static child => child.Key)) rest._children[key] = child;
+        return rest;
+    }
+
     /// <summary>Finds the value of a key in an encoded map.</summary>
     public static bool TryGetValue(ReadOnlySpan<byte> map, ReadOnlySpan<byte> key, out ReadOnlySpan<byte> value)
     {
@@ -106,7 +115,7 @@ internal sealed class UnknownFields
     private static ReadOnlySpan<byte> ReadKey(scoped ref MsgPackReader reader) =>
         reader.Peek() == MsgPackKind.Raw ? reader.ReadKey() : reader.ReadEncoded();
 
-    /// <summary>Whether a field has Go's zero value, or names the default partition or namespace.</summary>
+    /// <summary>Whether a field has Go's zero value, or names the default partition, namespace or failover mode.</summary>
     private static bool IsUnset(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, int depth)
     {
         var reader = new MsgPackReader(value);
@@ -114,7 +123,8 @@ internal sealed class UnknownFields
         {
             case MsgPackKind.Raw or MsgPackKind.Bin:
                 ReadOnlySpan<byte> text = reader.ReadBytesInPlace(out _);
-                return text.IsEmpty || (text.SequenceEqual("default"u8) && (key.EndsWith("Partition"u8) || key.EndsWith("Namespace"u8)));
+                return text.IsEmpty || (text.SequenceEqual("default"u8) && (key.EndsWith("Partition"u8) || key.EndsWith("Namespace"u8)))
+                    || (text.SequenceEqual("sequential"u8) && key.SequenceEqual("Mode"u8));
             case MsgPackKind.Map when depth < DepthMax:
                 for (int left = reader.ReadMapHeader(); left > 0 && !reader.Failed; left--)
                 {

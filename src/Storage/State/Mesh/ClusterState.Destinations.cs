@@ -11,7 +11,7 @@ namespace Consul.Fast.Storage.State;
 /// </summary>
 public sealed partial class ClusterState
 {
-    /// <summary>Like <see cref="ServicesOfGateway"/>, with the kind of each link, and the destinations that a wildcard links.</summary>
+    /// <summary>Like <see cref="ServicesOfGateway"/>, with the fields that are set on read, and the destinations of a wildcard.</summary>
     /// <param name="marksServices">Whether services with instances get their kind too, which Consul 1.10 does not report.</param>
     public QueryResult<IReadOnlyList<GatewayService>> BackendsOfGateway(string gateway, bool marksServices, WatchSet? watches)
     {
@@ -28,6 +28,7 @@ public sealed partial class ClusterState
             ];
         }
 
+        if (rows.Exists(IsTerminating)) links = WithHostRewrite(gateway, links, watches, ref index);
         GatewayService[] marked = [.. links.Select(Mark)];
         return new(index, marked);
 
@@ -68,6 +69,22 @@ public sealed partial class ClusterState
         }
 
         return new(index, instances);
+    }
+
+    private IReadOnlyList<GatewayService> WithHostRewrite(
+        string gateway, IReadOnlyList<GatewayService> links, WatchSet? watches, ref ulong index)
+    {
+        if (ConfigEntry(ConfigEntryKinds.TerminatingGateway, gateway, watches).Value is not TerminatingGatewayConfigEntry entry) return links;
+        index = Math.Max(index, entry.ModifyIndex);
+        var settings = new Dictionary<string, LinkedService>(StringComparer.OrdinalIgnoreCase);
+        foreach (LinkedService service in entry.Services ?? []) settings.TryAdd(service.Name, service);
+        LinkedService? wildcard = settings.GetValueOrDefault(ConfigEntryKinds.Wildcard);
+        return
+        [
+            .. from link in links
+               let linked = settings.GetValueOrDefault(link.Service) ?? wildcard
+               select link with { AutoHostRewrite = IsTerminating(link) && linked is { DisableAutoHostRewrite: false } },
+        ];
     }
 
     private static bool IsTerminating(GatewayService link) => link.GatewayKind == ServiceKinds.TerminatingGateway;

@@ -30,6 +30,8 @@ internal sealed class NewerRecords
         {
             case 42:
                 return SkipResource(encoded);
+            case 45:
+                return Skip("skipped the feature gates: not supported");
             case >= FirstEnterprise:
                 return $"msg type <{(int)type}> is a Consul Enterprise log entry. Consul CE cannot restore it";
             default:

@@ -15,13 +15,25 @@ public sealed class ApiGatewayRouteTests : ApiGatewayFixture
             """{"Kind":"service-defaults","Name":"v3","Protocol":"http"}""",
             """{"Kind":"service-splitter","Name":"v1","Splits":[{"Weight":80},{"Weight":20,"Service":"v3","RequestHeaders":{"Set":{"b":"2"}}}]}""",
             """{"Kind":"service-router","Name":"v1","Routes":[{"Match":{"HTTP":{"PathPrefix":"/r"}},"Destination":{"Service":"api"}}]}""");
-        WriteRoute("r", """{"Services":[{"Name":"v1","Weight":2,"Filters":{"Headers":[{"Set":{"a":"1"}}]}},{"Name":"v2"}]}""");
+        WriteRoute("r", """{"Services":[{"Name":"v1","Weight":2,"Filters":{"Headers":[{"Set":{"a":"1"}}]}},{"Name":"v2","Weight":1}]}""");
         Assert.Equal(
             ["v1 5334 a", "v3 1333 a,b", "v2 3333 "],
             from cluster in Assert.Single(HostRoutes())!["route"]!["weighted_clusters"]!["clusters"]!.AsArray()
             let headers = (cluster["request_headers_to_add"]?.AsArray() ?? []).Select(static option => option!["header"]!["key"])
             select $"{$"{cluster["name"]}".Split('.')[0]} {cluster["weight"]} {string.Join(',', headers)}");
         Assert.Equal([$"v1{Suffix}", $"v2{Suffix}", $"v3{Suffix}"], Names(ResourceType.Cluster));
+    }
+
+    [Theory]
+    [InlineData(0, 3, "0 10000")]
+    [InlineData(0, 0, "5000 5000")]
+    [InlineData(-1, 3, "2500 7500")]
+    [InlineData(0, -1, "0 10000")]
+    public void Weight_0_drains_a_service_unless_all_have_it(int first, int second, string expected)
+    {
+        WriteRoute("r", $$"""{"Services":[{"Name":"v1","Weight":{{first}}},{"Name":"v2","Weight":{{second}}}]}""");
+        JsonArray clusters = Assert.Single(HostRoutes())!["route"]!["weighted_clusters"]!["clusters"]!.AsArray();
+        Assert.Equal(expected, string.Join(' ', clusters.Select(static cluster => cluster!["weight"])));
     }
 
     [Fact]

@@ -48,7 +48,7 @@ public sealed class KvTtlTests : IAsyncLifetime
         Assert.Equal("1m30s", entry.GetProperty("TTL").GetString());
         Assert.Equal(_time.GetUtcNow().AddSeconds(90), entry.GetProperty("ExpiresAt").GetDateTimeOffset());
         Assert.Contains("\"TTL\":\"1m30s\"", (await _server.GetAsync("/v1/kv/?recurse")).Body, StringComparison.Ordinal);
-        Assert.Equal(StateFeature.SupportedLevel, State.Level);
+        Assert.Equal(3, State.Level);
 
         await PutAsync("a");
         Assert.DoesNotContain("TTL", (await _server.GetAsync("/v1/kv/a")).Body, StringComparison.Ordinal);

@@ -124,7 +124,7 @@ internal sealed class AclTokenEndpoint(RpcServices services)
         }
 
         if (exchange.RejectsNamespace()) return;
-        (bool isRead, AclToken token) = await exchange.DecodeAsync(DecodeError, TypeName, RecordInput.AclToken);
+        (bool isRead, AclToken token) = await exchange.DecodeAsync(DecodeError, TypeName, RecordInput.AclToken, ignored: "Name");
         if (!isRead || RejectsTemplatedPolicies(exchange, token.TemplatedPolicies)) return;
         if (id is not null && token.AccessorId.Length > 0 && token.AccessorId != id)
         {
@@ -140,7 +140,7 @@ internal sealed class AclTokenEndpoint(RpcServices services)
     private async ValueTask CloneAsync(HttpExchange exchange, string accessor)
     {
         if (exchange.RejectsNamespace()) return;
-        (bool isRead, AclToken token) = await exchange.DecodeAsync(DecodeError, TypeName, RecordInput.AclToken);
+        (bool isRead, AclToken token) = await exchange.DecodeAsync(DecodeError, TypeName, RecordInput.AclToken, ignored: "Name");
         if (!isRead) return;
         TokenSetRequest request = Request(exchange, token with { AccessorId = accessor }, create: false);
         exchange.RespondAcl(await Services.WriteAsync(exchange, AclTokenMethods.Clone, request), RecordJson.Write);

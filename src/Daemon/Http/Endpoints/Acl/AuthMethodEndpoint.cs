@@ -20,8 +20,8 @@ internal sealed class AuthMethodEndpoint(RpcServices services)
     protected override async ValueTask SetAsync(HttpExchange exchange, string? id)
     {
         if (exchange.RejectsNamespace()) return;
-        (bool isRead, AclAuthMethod method) =
-            await exchange.DecodeAsync("AuthMethod decoding failed", "structs.ACLAuthMethod", RecordInput.AclAuthMethod);
+        (bool isRead, AclAuthMethod method) = await exchange.DecodeAsync(
+            "AuthMethod decoding failed", "structs.ACLAuthMethod", RecordInput.AclAuthMethod, ignored: "TokenNameFormat");
         if (!isRead) return;
         string name = id ?? "";
         if (name.Length > 0 && method.Name.Length > 0 && method.Name != name)

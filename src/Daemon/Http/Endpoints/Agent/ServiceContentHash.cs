@@ -45,6 +45,8 @@ internal static class ServiceContentHash
             ("Connect", service.Connect.Native
                 ? HashStruct("AgentServiceConnect", ("Native", HashFlag(true)), ("SidecarService", s_missing)) : s_missing));
         if (version.HashesPeerName) hash ^= HashPair(HashText("PeerName"), HashText(""));
+        if (service.Ports is { } ports)
+            hash ^= HashPair(HashText("Ports"), ports.Aggregate(0UL, static (list, port) => HashPair(list, HashPort(port))));
         return hash.ToString("x", CultureInfo.InvariantCulture);
     }
 
@@ -58,6 +60,9 @@ internal static class ServiceContentHash
 
     private static ulong HashAddress(ServiceAddress address) =>
         HashStruct("ServiceAddress", ("Address", HashText(address.Address)), ("Port", HashNumber(address.Port)));
+
+    private static ulong HashPort(ServicePort port) =>
+        HashStruct("ServicePort", ("Name", HashText(port.Name)), ("Port", HashNumber(port.Port)), ("Default", HashFlag(port.Default)));
 
     private static ulong HashStruct(string type, params ReadOnlySpan<(string Name, ulong Hash)> fields)
     {

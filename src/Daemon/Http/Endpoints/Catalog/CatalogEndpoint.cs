@@ -79,7 +79,7 @@ internal sealed class CatalogEndpoint(RpcServices services, AgentCache cache, Re
             traits: new() { Argument = PathArgument.Service },
             parse: DiscoveryParameters.ParseGateway,
             render: static (response, _, links) =>
-                response.JsonAsync(links, response.Options.ApiVersion.ListsNoGatewayServicesAsEmpty ? s_writeLinks : WriteLinks));
+                response.JsonAsync(links, response.Options.ApiVersion.HasNewerGatewayServices ? s_writeLinks : WriteLinks));
 
         // For an unknown node, the first route responds with null, and the second with an object whose fields are null.
         routes.Read(
@@ -176,11 +176,11 @@ internal sealed class CatalogEndpoint(RpcServices services, AgentCache cache, Re
             Services = found.Services is null ? null : [.. found.Services.Select(WanAddresses.Translate)],
         };
 
-    /// <summary>Writes a gateway's services, or <c>null</c> if it has none.</summary>
+    /// <summary>Writes a gateway's services as Consul 1.10 does: without <c>AutoHostRewrite</c>, and <c>null</c> for none.</summary>
     private static void WriteLinks(Utf8JsonWriter writer, IReadOnlyList<GatewayService> links)
     {
         if (Unset.Is(links)) writer.WriteNullValue();
-        else s_writeLinks(writer, links);
+        else s_writeLinks(writer, [.. links.Select(static link => link with { AutoHostRewrite = false })]);
     }
 
     private static void WriteNames(Utf8JsonWriter writer, IReadOnlyList<string> names)

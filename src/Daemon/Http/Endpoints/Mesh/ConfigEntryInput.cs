@@ -17,7 +17,8 @@ internal static class ConfigEntryInput
     public static bool TryRead(ReadOnlyMemory<byte> body, [NotNullWhen(true)] out IConfigEntry? entry, out string error)
     {
         entry = null;
-        return TryReadObject(body, out ConfigObject? written, out error) && EntryDecoder.TryDecode(written, out entry, out error);
+        return TryReadObject(body, out ConfigObject? written, out error)
+            && EntryDecoder.TryDecode(written, EntryAuthor.Program, out entry, out error);
     }
 
     /// <summary>Decodes a body that consists of one JSON object. <c>null</c> is treated as an empty object.</summary>

@@ -42,7 +42,7 @@ internal sealed class DiscoveryChainEndpoint(AgentCache cache)
     {
         if (ConfigEntryInput.TryReadObject(body, out ConfigObject? written, out string error))
         {
-            var errors = new EntryErrors();
+            var errors = new EntryErrors(kind: "", EntryAuthor.Program);
             MeshGatewayConfig gateway = EntryFields.Read(written, "", errors, fields =>
             {
                 request.OverrideProtocol = fields.Text("OverrideProtocol", "override_protocol");

@@ -209,7 +209,7 @@ internal sealed class CatalogService
 
     /// <summary>Validates a registration and normalizes it for the Raft log.</summary>
     /// <returns>An error message, or null if the registration is valid.</returns>
-    private static string? Prepare(ref RegisterRequest request)
+    private string? Prepare(ref RegisterRequest request)
     {
         if (RegistrationRules.CheckNode(request.Node, request.Id) is { } nodeError) return nodeError;
         if (request.Address.Length == 0 && !request.SkipNodeUpdate) return "Must provide address if SkipNodeUpdate is not set";
@@ -219,6 +219,8 @@ internal sealed class CatalogService
             request = request with { Service = service };
         }
 
+        if (request.RemovesLocality) request = request with { RemovesLocality = false };
+        else if (_server.Config.ApiVersion.KeepsOmittedLocality) request = RegistrationRules.KeepLocality(request, _server.Store.Current);
         string node = request.Node;
         IEnumerable<HealthCheck> checks = request.Checks ?? [];
         if (request.Check is not null) checks = checks.Append(request.Check);

@@ -1,5 +1,7 @@
 using Consul.Fast.Daemon.Config.Definitions;
+using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
+using Consul.Fast.Storage.State;
 
 namespace Consul.Fast.Daemon.Server.Services;
 
@@ -16,14 +18,37 @@ internal static class RegistrationRules
         return id.Length == 0 || UuidText.CheckStrict(id) is not { } error ? null : "Bad node ID: " + error;
     }
 
-    /// <summary>Validates a service, and defaults its ID to its name.</summary>
+    /// <summary>Validates a service, and defaults its ID to its name and its port to the default of its named ports.</summary>
     /// <returns>An error message, or null if the service is valid.</returns>
     public static string? Prepare(ref NodeService service)
     {
+        service = service.WithDefaultPort();
         if (ServiceKindRules.Check(service) is { } error) return error;
         if (service.Id.Length > 0 && service.Service.Length == 0) return "Must provide service name with ID";
         if (service.Id.Length == 0) service = service with { Id = service.Service };
         return ServiceAddress.Validate(service.Address);
+    }
+
+    /// <summary>Adds the stored locality to a node that omits it, and that otherwise repeats the stored node.</summary>
+    public static Node KeepLocality(Node node, ClusterState state) =>
+        node.Locality is null && state.FindNodeByName(node.Name) is { Locality: not null } stored
+        && (stored.Id, stored.Address) == (node.Id, node.Address)
+        && SortedMap<string>.Same(stored.TaggedAddresses, node.TaggedAddresses) && SortedMap<string>.Same(stored.Meta, node.Meta)
+            ? node with { Locality = stored.Locality } : node;
+
+    /// <inheritdoc cref="KeepLocality(Node, ClusterState)"/>
+    public static RegisterRequest KeepLocality(RegisterRequest request, ClusterState state)
+    {
+        if (request.Locality is not null || state.FindNodeByName(request.Node)?.Locality is null) return request;
+        var node = new Node
+        {
+            Id = request.Id,
+            Name = request.Node,
+            Address = request.Address,
+            TaggedAddresses = request.TaggedAddresses,
+            Meta = request.NodeMeta,
+        };
+        return request with { Locality = KeepLocality(node, state).Locality };
     }
 
     /// <summary>Fills in a check's node, ID and type if they are empty.</summary>

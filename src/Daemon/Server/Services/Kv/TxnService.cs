@@ -135,7 +135,13 @@ internal sealed class TxnService(
             return Check(kv);
         }
 
-        if (op.Node is { Verb: not KvsOp.Get } node) return RegistrationRules.CheckNode(node.Node.Name, node.Node.Id);
+        if (op.Node is { Verb: not KvsOp.Get } node)
+        {
+            if (server.Config.ApiVersion.KeepsOmittedLocality)
+                op = op with { Node = node with { Node = RegistrationRules.KeepLocality(node.Node, server.Store.Current) } };
+            return RegistrationRules.CheckNode(node.Node.Name, node.Node.Id);
+        }
+
         if (op.Service is { Verb: not KvsOp.Get } service)
         {
             NodeService completed = service.Service;

@@ -27,7 +27,8 @@ internal static partial class DebugConfigDefinitions
 
     private static DebugGroup ServiceDefinition(ServiceDefinition service) => new(
     [
-        .. ServiceDefinitionFields(service).Settings.Where(member => member.Name != "Locality" || service.Locality is not null),
+        .. ServiceDefinitionFields(service).Settings
+            .Where(member => (member.Name, service) is not (("Locality", { Locality: null }) or ("Ports", { Ports: null }))),
         ("EnterpriseMeta", Group()),
     ]);
 
