@@ -91,6 +91,7 @@ public sealed class BlockingCallTests
         [("src/Daemon/Server/Acl/BootstrapReset.cs", Files)] = "runs on a work queue",
         [("src/Daemon/Server/Backup/", Files)] = "runs on a work queue",
         [("src/Daemon/Server/Connect/Vault/VaultSession.cs::ReadCredential", Files)] = "runs on a work queue",
+        [("src/Daemon/Server/Connect/Vault/VaultCredentialFiles.cs::IsSecretFile", Files)] = "runs on a work queue",
         [("src/Daemon/Server/Restore/InitialSnapshot.cs", Files)] = "the start, and a work queue",
         [("src/Daemon/Server/ServerStorage.cs", Files)] = "the start",
         [("src/Daemon/Telemetry/Logging/", Files)] = "the thread that writes the log",

@@ -1,5 +1,4 @@
 using Consul.Fast.Daemon.Config;
-using Consul.Fast.Daemon.Config.Runtime;
 
 namespace Consul.Fast.Daemon.Tests.Config;
 

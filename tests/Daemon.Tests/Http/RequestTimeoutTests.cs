@@ -44,14 +44,14 @@ public sealed class RequestTimeoutTests : IDisposable
     {
         await using HttpTestServer server = await StartAsync(new HttpConfig { ReadHeaderTimeout = s_short }, isEncrypted);
         const string Put = "PUT /v1/ok HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\n\r\n1";
-        (Stream Connection, string Remainder)[] kept =
+        (Stream Connection, string Remainder)[] patient =
         [
             (await OpenAsync(server, Direct, ""), Direct), (await OpenAsync(server, ThroughKestrel, ""), Direct),
             (await OpenAsync(server, "", Put), "2"), (await OpenAsync(server, ThroughKestrel, Put), "2"),
         ];
-        (string Answered, string Sent)[] slow = [("", ""), ("", PartialHead), (Direct, PartialHead), (ThroughKestrel, PartialHead)];
-        await Task.WhenAll(slow.Select(async each => await AwaitCloseAsync(await OpenAsync(server, each.Answered, each.Sent))));
-        foreach ((Stream connection, string rest) in kept)
+        (string Completed, string Sent)[] slow = [("", ""), ("", PartialHead), (Direct, PartialHead), (ThroughKestrel, PartialHead)];
+        await Task.WhenAll(slow.Select(async each => await AwaitCloseAsync(await OpenAsync(server, each.Completed, each.Sent))));
+        foreach ((Stream connection, string rest) in patient)
         {
             await using (connection) await ExchangeAsync(connection, rest);
         }
@@ -126,7 +126,7 @@ public sealed class RequestTimeoutTests : IDisposable
     }
 
     /// <summary>Opens a connection, completes one request unless it is empty, and then sends more text.</summary>
-    private async Task<Stream> OpenAsync(HttpTestServer server, string answered, string sent)
+    private async Task<Stream> OpenAsync(HttpTestServer server, string completed, string sent)
     {
         Stream connection = new NetworkStream(await server.ConnectAsync(), ownsSocket: true);
         if (server.IsEncrypted)
@@ -137,7 +137,7 @@ public sealed class RequestTimeoutTests : IDisposable
             connection = tls;
         }
 
-        if (answered.Length > 0) await ExchangeAsync(connection, answered);
+        if (completed.Length > 0) await ExchangeAsync(connection, completed);
         if (sent.Length > 0) await connection.WriteAsync(Encoding.ASCII.GetBytes(sent));
         return connection;
     }

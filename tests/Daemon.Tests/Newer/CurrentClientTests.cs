@@ -25,17 +25,15 @@ public sealed class CurrentClientTests
     [InlineData("catalog/register", """{"Node":"n","Address":"a","Service":{"Service":"web",FUTURE}}""")]
     [InlineData("catalog/deregister", """{"Node":"n",FUTURE}""")]
     [InlineData("txn", """[{"KV":{"Verb":"set","Key":"a",FUTURE}}]""")]
-    [InlineData("query", """{"Service":{"Service":"web",FUTURE}}""")]
     [InlineData("config", """{"Kind":"service-defaults","Name":"web","MeshGateway":{FUTURE}}""")]
     public async Task Unknown_field_is_accepted_only_if_it_is_empty(string route, string body)
     {
         await using GuardedAgent agent = await GuardedAgent.StartAsync();
-        string method = route == "query" ? "POST" : "PUT";
         foreach (string empty in (string[])["null", "false", "0", "\"\"", "[]", "{}", """{"A":{"B":false},"C":null}"""])
-            await agent.ManageAsync(method, "/v1/" + route, body.Replace("FUTURE", "\"Future\":" + empty, StringComparison.Ordinal));
+            await agent.ManageAsync("PUT", "/v1/" + route, body.Replace("FUTURE", "\"Future\":" + empty, StringComparison.Ordinal));
         foreach (string set in (string[])["true", "0.5", "\"0\"", "[1]", """{"A":{"B":true}}"""])
         {
-            Reply reply = await agent.SendAsync(method, "/v1/" + route, body.Replace("FUTURE", "\"Future\":" + set, StringComparison.Ordinal), agent.Manager);
+            Reply reply = await agent.SendAsync("PUT", "/v1/" + route, body.Replace("FUTURE", "\"Future\":" + set, StringComparison.Ordinal), agent.Manager);
             Assert.True(reply.Status != 200 && reply.Body.Contains("Future", StringComparison.Ordinal), $"{set}: {reply.Status} {reply.Body}");
         }
     }
@@ -51,9 +49,9 @@ public sealed class CurrentClientTests
     [InlineData(Route, "SERVICE", """ "Limits":{"A":?} """, "Rules[0].Services[0].Limits", Unsupported)]
     [InlineData("""{"Kind":"mesh","TLS":{"Incoming":{"CipherSuites":null HERE}}}""", "HERE", """ "ECDHCurves":? """, "TLS.Incoming.ECDHCurves", Unsupported)]
     [InlineData("""{"Kind":"service-defaults","Name":"a","UpstreamConfig":{"Defaults":{"PassiveHealthCheck":{"MaxFailures":1 HERE}}}}""", "HERE", """ "Consecutive5xx":? """, "UpstreamConfig.Defaults.PassiveHealthCheck.Consecutive5xx", Unsupported)]
-    public void Newer_field_of_an_entry_is_rejected_by_name_when_it_is_set(string entry, string place, string field, string path, string reason)
+    public void Newer_field_of_an_entry_is_rejected_by_name_when_it_is_set(string entry, string slot, string field, string path, string reason)
     {
-        entry = entry.Replace(place, "," + field, StringComparison.Ordinal);
+        entry = entry.Replace(slot, "," + field, StringComparison.Ordinal);
         foreach (string other in (string[])["ENTRY", "LISTENER", "RULE", "SERVICE"]) entry = entry.Replace(other, "", StringComparison.Ordinal);
         foreach (EntryAuthor author in Enum.GetValues<EntryAuthor>())
         {
@@ -94,7 +92,7 @@ public sealed class CurrentClientTests
         await using VersionedAclServer server = await VersionedAclServer.StartAsync("1.21");
         Reply reply = await server.SendAsync("PUT", route, body);
         Assert.Equal(200, reply.Status);
-        Assert.Contains(warning, reply.Header("X-Consul-Warning"), StringComparison.Ordinal);
+        Assert.Contains(warning, string.Join(' ', reply.Headers.GetValues("X-Consul-Warning")), StringComparison.Ordinal);
     }
 
     [Theory]

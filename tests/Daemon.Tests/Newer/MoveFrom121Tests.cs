@@ -107,13 +107,13 @@ public sealed class MoveFrom121Tests
     [InlineData("1.21", "catalog/register", """{"Node":"far","Address":"192.0.2.1","Service":{"Service":"web"}}""", true)]
     [InlineData("1.21", "txn", """[{"Node":{"Verb":"set","Node":{"Node":"far","Address":"192.0.2.1","Datacenter":"dc1"}}}]""", true)]
     [InlineData("1.21", "catalog/register", """{"Node":"far","Address":"192.0.2.2"}""", false)]
-    public async Task Node_that_is_repeated_without_its_locality_keeps_it(string apiVersion, string route, string body, bool isKept)
+    public async Task Node_that_is_repeated_without_its_locality_keeps_it(string apiVersion, string route, string body, bool isRetained)
     {
         await using TestServer server = await StartAsync(apiVersion);
         await server.PutAsync("/v1/catalog/register", """{"Node":"far","Address":"192.0.2.1","Locality":{"Region":"eu"}}""");
         Assert.Equal(200, (await server.PutAsync("/v1/" + route, body)).Status);
         Node node = server.Store.Current.FindNode("far")!;
-        Assert.Equal(isKept, node.Locality is not null);
+        Assert.Equal(isRetained, node.Locality is not null);
 
         var own = new RegisterRequest { Datacenter = "dc1", Node = "far", Address = node.Address, RemovesLocality = true };
         Assert.Null((await server.PortServices.CallAsync(CatalogMethods.Register, own)).Error);

@@ -79,13 +79,18 @@ internal sealed class ReleasedData
         return await agent.Api.Send(HttpMethod.Put, path, content);
     }
 
-    /// <summary>Waits until the keys with a short TTL have expired, because the recorded responses omit them.</summary>
+    /// <summary>Waits until the key with a short TTL has expired, and deletes the refreshed keys. The recorded responses omit them.</summary>
     /// <param name="source"><c>data</c> or <c>snapshot</c>.</param>
     public async Task AwaitExpiryAsync(Agent agent, string source)
     {
         if (!File.Exists(GetPath("level2.json"))) return;
         TimeSpan left = TimeSpan.FromSeconds((int)Read("level2.json")[source]!["seconds_left"]!);
-        await Until.True(async () => (await GetAsync(agent, "/v1/kv/expiring?keys")).Status == 404, "the keys expire", left + (2 * s_deadline));
+        await Until.True(async () => (await GetAsync(agent, "/v1/kv/expiring")).Status == 404, "the key expires", left + s_deadline);
+        if (!File.Exists(GetPath("level3.json"))) return;
+        // Without their stored refreshes, these would have expired first.
+        foreach (string key in source == "data" ? ["expiring-snapshot", "expiring-log"] : (string[])["expiring-snapshot"])
+            (await GetAsync(agent, $"/v1/kv/{key}")).Expect(200);
+        (await agent.Api.Delete($"/v1/kv/expiring?recurse&token={Token}")).Expect(200);
     }
 
     /// <summary>Waits until the agent gives each recorded response.</summary>

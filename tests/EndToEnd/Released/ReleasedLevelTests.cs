@@ -88,6 +88,9 @@ public sealed class ReleasedLevelTests
     {
         const string Service = """{"Node":"extra","Address":"192.0.2.9","Service":{"Service":"extra","Ports":[{"Name":"a","Port":80,"Default":true}]}}""";
         var data = new ReleasedData(ReleasedData.Level3);
+        JsonObject config = data.Read("config.json");
+        Assert.True(config.Remove("max_state_level"));
+        await File.WriteAllTextAsync(data.GetPath("config.json"), config.ToJsonString());
         using Agent agent = await data.StartAsync("data");
         Assert.Equal(("5", false), await RegisterAsync());
         await Until.True(() => agent.Output.Contains("named ports need state level 4"), "the warning");

@@ -8,7 +8,8 @@ namespace Consul.Fast.Daemon.Config.Entries;
 internal static class EntryDecoder
 {
     /// <summary>Parses and decodes a file or a response.</summary>
-    public static bool TryParse(ReadOnlyMemory<byte> content, EntryAuthor author, [NotNullWhen(true)] out IConfigEntry? entry, out string error)
+    public static bool TryParse(
+        ReadOnlyMemory<byte> content, EntryAuthor author, [NotNullWhen(true)] out IConfigEntry? entry, out string error)
     {
         entry = null;
         return FileSource.TryParseRaw(content, out ConfigObject? written, out error) && TryDecode(written, author, out entry, out error);

@@ -33,6 +33,7 @@ public sealed record NodeService
     [Field(OmitEmpty = true, Number = 7)]
     public long Port { get; init; }
 
+    /// <summary>The named ports. They are stored from state level 4.</summary>
     // Consul's protobuf number is unknown. Its subscribers skip this one.
     [Field(OmitEmpty = true, NotInFilter = true, Number = 1001, Level = ServicePort.Level, Describes = true, Feature = ServicePort.Feature)]
     public IReadOnlyList<ServicePort>? Ports { get; init => field = OptionalBlock.OrNull(value); }

@@ -29,6 +29,7 @@ public sealed record ServiceDefinition
 
     public long Port { get; init; }
 
+    /// <summary>The named ports. They are stored from state level 4.</summary>
     [Field(OmitEmpty = true, Level = ServicePort.Level, Describes = true, Feature = ServicePort.Feature)]
     public IReadOnlyList<ServicePort>? Ports { get; init => field = OptionalBlock.OrNull(value); }
 

@@ -1,6 +1,6 @@
 namespace Consul.Fast.Storage.Records;
 
-/// <summary>A named port of a service instance. The instance's <c>Port</c> repeats the default one, for readers that lack the list.</summary>
+/// <summary>A named port of a service instance. The instance's <c>Port</c> repeats the default one, for older readers.</summary>
 /// <param name="Name">The label of the port in DNS lookups.</param>
 /// <param name="Port">The port number.</param>
 /// <param name="Default">Whether lookups without a port name return this port. True for exactly one port.</param>

@@ -7,7 +7,7 @@ namespace Consul.Fast.Storage.State.Downgrade;
 /// <param name="report">Receives each change, with the fields that caused it.</param>
 internal sealed class ApiGatewayDowngrade(Action<string, IEnumerable<string>> report)
 {
-    /// <summary>These only tune resource limits. Any other unknown field of a listener or a backend may require TLS or a credential.</summary>
+    /// <summary>These only limit resources. Any other unknown field of a listener or a service may require TLS or a credential.</summary>
     private static readonly string[] s_limits = ["Limits", "MaxRequestHeadersKB"];
 
     public ApiGatewayConfigEntry Apply(ApiGatewayConfigEntry gateway, UnknownFields unknown)

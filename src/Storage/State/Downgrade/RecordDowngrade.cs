@@ -53,7 +53,7 @@ internal sealed class RecordDowngrade(int level, Action<object>? observer)
         _ => _newer.TrySkip(type, record) is null ? default : record,
     };
 
-    /// <summary>Whether known content may have to be left out. If not, an unchanged record without unknown fields keeps its bytes.</summary>
+    /// <summary>Whether known content may have to be left out. If not, a record that needs no change keeps its bytes.</summary>
     private bool IsLowering => level < StateFeature.SupportedLevel;
 
     /// <summary>Whether the result is for servers that maintain neither virtual IPs nor session checks.</summary>

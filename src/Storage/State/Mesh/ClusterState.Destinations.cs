@@ -74,7 +74,8 @@ public sealed partial class ClusterState
     private IReadOnlyList<GatewayService> WithHostRewrite(
         string gateway, IReadOnlyList<GatewayService> links, WatchSet? watches, ref ulong index)
     {
-        if (ConfigEntry(ConfigEntryKinds.TerminatingGateway, gateway, watches).Value is not TerminatingGatewayConfigEntry entry) return links;
+        if (ConfigEntry(ConfigEntryKinds.TerminatingGateway, gateway, watches).Value is not TerminatingGatewayConfigEntry entry)
+            return links;
         index = Math.Max(index, entry.ModifyIndex);
         var settings = new Dictionary<string, LinkedService>(StringComparer.OrdinalIgnoreCase);
         foreach (LinkedService service in entry.Services ?? []) settings.TryAdd(service.Name, service);

@@ -1,6 +1,5 @@
 using System.Text;
 using Consul.Fast.Daemon.Rpc;
-using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Tests.Server;
 using Consul.Fast.Storage.Commands;
