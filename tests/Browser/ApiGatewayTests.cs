@@ -26,7 +26,7 @@ public sealed class ApiGatewayTests(Stage stage)
             """
             {"Kind":"http-route","Name":"shop","Parents":[{"Name":"edge","SectionName":"web"},{"Name":"edge","SectionName":"tls"}],"Hostnames":["shop.example.com"],
              "Rules":[{"Matches":[{"Method":"POST","Path":{"Match":"prefix","Value":"/cart"},"Headers":[{"Match":"present","Name":"x-beta"}]}],
-                       "Services":[{"Name":"shop","Weight":3},{"Name":"shop-next"}]},{"Services":[{"Name":"shop"}]}]}
+                       "Services":[{"Name":"shop","Weight":3},{"Name":"shop-next","Weight":1}]},{"Services":[{"Name":"shop"}]}]}
             """,
             """{"Kind":"http-route","Name":"elsewhere","Parents":[{"Name":"other"}]}""",
             """{"Kind":"http-route","Name":"reports","Parents":[{"Name":"edge"}],"Rules":[{"Services":[{"Name":"db"}]}]}""",

@@ -205,5 +205,18 @@ public sealed class EditTests(Stage stage)
         Assert.Contains("newer", (await stage.Agent.Api.Get("/v1/health/checks/zombie")).Text, StringComparison.Ordinal);
     }
 
+    [BrowserFact]
+    public async Task Instance_shows_its_named_ports()
+    {
+        await stage.Register("ported", "ported-1", "node-8", "passing", "up");
+        (await stage.Agent.Api.Put("/v1/catalog/register", """
+            {"Node":"node-8","SkipNodeUpdate":true,
+            "Service":{"ID":"ported-1","Service":"ported","Ports":[{"Name":"http","Port":8080,"Default":true},{"Name":"metrics","Port":9090}]}}
+            """)).Expect(200);
+        await using Tab tab = await stage.OpenAsync("dc1/services/ported/instances/node-8/ported-1");
+        foreach (string text in (string[])["8080 (default)", "Port metrics", "9090"]) await tab.Sees(text);
+        (await stage.Agent.Api.Put("/v1/catalog/deregister", """{"Node":"node-8","ServiceID":"ported-1"}""")).Expect(200);
+    }
+
     private async Task<string> Value(string key) => (await stage.Agent.Api.Get($"/v1/kv/{key}?raw")).Expect(200).Text;
 }

@@ -27,7 +27,7 @@ internal static class ApiGatewayScenario
                         "Query": [{"Match": "present", "Name": "b"}]}, {}],
            "Filters": {"URLRewrite": {"Path": "/new"}, "Headers": [{"Add": {"c": "1"}, "Set": {"d": "2"}, "Remove": ["e"]}],
                        "RetryFilter": {"RetryOnStatusCodes": [503]}, "TimeoutFilter": {"RequestTimeout": "2s", "IdleTimeout": "3s"}},
-           "Services": [{"Name": "v1", "Weight": 2}, {"Name": "v2", "ResponseFilters": {"Headers": [{"Set": {"f": "3"}}]}}]}]}
+           "Services": [{"Name": "v1", "Weight": 2}, {"Name": "v2", "Weight": 1, "ResponseFilters": {"Headers": [{"Set": {"f": "3"}}]}}]}]}
         """,
     ];
 
