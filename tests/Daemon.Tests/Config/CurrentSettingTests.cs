@@ -39,7 +39,7 @@ public sealed class CurrentSettingTests
         Assert.Equal((TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(2), 7), Select(set));
         LoadedConfig tooShort = ConfigSetup.Server("http_config { read_header_timeout = \"1ms\" idle_timeout = \"9s\" }");
         Assert.Equal(Select(unset), Select(tooShort.Config));
-        Assert.Contains("http_config.idle_timeout: \"9s\" is not a duration of at least 10s", tooShort.Warnings);
+        Assert.Contains("http_config.idle_timeout: \"9s\" is not a duration of at least 10s, and is ignored", tooShort.Warnings);
 
         static (TimeSpan, TimeSpan?, int?) Select(AgentConfig config) =>
             (config.Http.ReadHeaderTimeout, config.Http.IdleTimeout, config.Limits.GrpcMaxConnectionsPerClient);

@@ -129,7 +129,7 @@ public sealed class ValidationTests
     [InlineData("server = false read_replica = true", "'read_replica' is ignored: it requires 'server = true'")]
     [InlineData("ui = true", "The 'ui' field is deprecated. Use the 'ui_config.enabled' field instead.")]
     [InlineData("ui_dir = \"/x\"", "The 'ui_dir' field is deprecated. Use the 'ui_config.dir' field instead.")]
-    [InlineData("server_rejoin_age_max = \"1h\"", "server_rejoin_age_max: \"1h\" is not a duration of at least 6h0m0s")]
+    [InlineData("server_rejoin_age_max = \"1h\"", "server_rejoin_age_max: \"1h\" is not a duration of at least 6h0m0s, and is ignored")]
     [InlineData("autopilot { upgrade_version_tag = \"x\" }", "\"autopilot.upgrade_version_tag\" is a Consul Enterprise configuration and will have no effect")]
     [InlineData("telemetry { prefix_filter = [\"x\"] }", "Filter rule must begin with either '+' or '-': \"x\"")]
     [InlineData("node_name = \"a_b\"", "Node name \"a_b\" will not be discoverable via DNS due to invalid characters. Valid characters include all alpha-numerics and dashes.")]

@@ -135,6 +135,35 @@ public sealed class HttpsServerTests : IDisposable
     }
 
     [Fact]
+    public async Task Http2_connection_is_closed_only_if_its_preface_is_late()
+    {
+        var options = new HttpOptions { Limits = new() { HttpsHandshakeTimeout = TimeSpan.FromSeconds(3) } };
+        var released = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var requested = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using HttpTestServer server = await StartAsync(
+            routes => routes.Add("/v1/wait", "GET", async exchange =>
+            {
+                requested.SetResult();
+                await released.Task;
+                exchange.Text(200, "done");
+            }),
+            options: options);
+        using HttpClient client = Client(server, "2.0");
+        Task<string> waiting = client.GetStringAsync(new Uri("/v1/wait", UriKind.Relative));
+        await requested.Task.WaitAsync(s_limit);
+
+        await using var silent = new SslStream(new NetworkStream(await server.ConnectAsync(), ownsSocket: true));
+        SslClientAuthenticationOptions tls = Options(null);
+        tls.ApplicationProtocols = [SslApplicationProtocol.Http2];
+        await silent.AuthenticateAsClientAsync(tls);
+        await silent.WriteAsync("PRI * HT"u8.ToArray());
+        Exception? error = await Record.ExceptionAsync(() => silent.CopyToAsync(Stream.Null).WaitAsync(s_limit));
+        Assert.True(error is null or IOException, $"{error}");
+        released.SetResult();
+        Assert.Equal("done", await waiting);
+    }
+
+    [Fact]
     public async Task Connection_above_the_limit_gets_429_over_tls()
     {
         await using HttpTestServer server = await StartAsync(static _ => { }, options: new HttpOptions { Limits = new() { HttpMaxConnectionsPerClient = 1 } });

@@ -56,7 +56,10 @@ internal static class LaterSettings
         foreach ((string key, TimeSpan least) in s_durations.Where(each => reader.Has(each.Key)))
         {
             if (ReadDuration(reader, key) is null)
-                reader.Warnings.Add($"{key}: {GoText.Quote(reader.Text(key))} is not a duration of at least {GoDuration.Format(least)}");
+            {
+                reader.Warnings.Add(
+                    $"{key}: {GoText.Quote(reader.Text(key))} is not a duration of at least {GoDuration.Format(least)}, and is ignored");
+            }
         }
     }
 }

@@ -16,7 +16,7 @@ internal static partial class KeyTable
         new("auto_reload_config", KeyType.Bool, Default: false, Description: "Reloads the configuration when its files change."),
         new("cloud", KeyType.FreeMap, KeyEffect.NotYet),
         new("connect.enable_serverless_plugin", KeyType.Bool, KeyEffect.NotYet),
-        new("connect.virtual_ip_cidr_v4", KeyType.String, KeyEffect.Ignored, Description: "A value other than `240.0.0.0/4` is an error."),
+        new("connect.virtual_ip_cidr_v4", KeyType.String, KeyEffect.Ignored),
         new("default_intention_policy", KeyType.String,
             Description: "`allow` or `deny`: decides connections that match no intention, instead of `acl.default_policy`."),
         new("disable_kv_key_validation", KeyType.Bool, KeyEffect.NotYet),

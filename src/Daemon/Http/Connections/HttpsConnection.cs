@@ -21,6 +21,8 @@ namespace Consul.Fast.Daemon.Http;
 /// </summary>
 internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature, ITlsApplicationProtocolFeature, IMemoryPoolFeature
 {
+    private const int Http2PrefaceLength = 24;
+
     /// <summary>The maximum TLS record payload, so that each record is sent with one system call.</summary>
     private const int RecordBytes = 16 * 1024;
 
@@ -86,7 +88,7 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
     /// <summary>
     /// Performs the TLS handshake. Returns null on success; otherwise the error, which is empty if the client simply disconnected.
     /// </summary>
-    /// <param name="limit">The handshake timeout; zero means no limit.</param>
+    /// <param name="limit">The timeout of the handshake, and then of the HTTP/2 preface; zero means no limit.</param>
     public async Task<string?> OpenAsync(TlsHandshake handshake, TimeSpan limit)
     {
         if (limit > TimeSpan.Zero)
@@ -100,9 +102,10 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
         if (await PlainClient.MeetAsync(Socket, _deadline.Token) is { } rejection) return rejection;
         TlsOutcome outcome = await handshake.RunAsync(_encrypted!, CancellationToken.None);
         if (outcome.Stream is null) return _deadline.IsCancellationRequested ? TlsHandshake.TimedOut : outcome.Failure;
-        _deadline.CancelAfter(Timeout.InfiniteTimeSpan);
         _stream = outcome.Stream;
         IsHttp2 = outcome.Info!.Alpn == "h2";
+        // Kestrel would wait for the preface as long as for a request on an idle connection.
+        _deadline.CancelAfter(IsHttp2 && limit > TimeSpan.Zero ? limit : Timeout.InfiniteTimeSpan);
         if (IsHttp2 && outcome.Info.Protocol < SslProtocols.Tls12) return "tls: HTTP/2 needs TLS 1.2 or later";
         ((ITlsConnectionFeature)this).ClientCertificate = outcome.Info.PeerCertificate;
         if (_encrypted is PolledStream polled) polled.CompletesOnThreadPool = false;
@@ -166,6 +169,7 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
     private async Task ReceiveAsync(SslStream stream, PipeWriter input)
     {
         Exception? failure = null;
+        int prefaceLeft = IsHttp2 ? Http2PrefaceLength : 0;
         try
         {
             while (true)
@@ -173,6 +177,7 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
                 await WaitAsync(stream);
                 int count = await stream.ReadAsync(input.GetMemory());
                 if (count == 0) break;
+                if (prefaceLeft > 0 && (prefaceLeft -= count) <= 0) _deadline.CancelAfter(Timeout.InfiniteTimeSpan);
                 input.Advance(count);
                 FlushResult flushed = await input.FlushAsync();
                 if (flushed.IsCompleted || flushed.IsCanceled) break;

@@ -102,11 +102,14 @@ public sealed class ForeignRecordTests : IAsyncLifetime
         Assert.Contains("is reserved", reply.Body, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task Local_service_with_the_id_of_the_servers_needs_permission_on_their_service()
+    [Theory]
+    [InlineData("consul")]
+    [InlineData("db")]
+    public async Task Local_service_with_the_id_of_another_needs_permission_on_that_service(string id)
     {
-        Reply reply = await _agent.SendAsync("PUT", "/v1/agent/service/register", """{"ID":"consul","Name":"web"}""", await _agent.SecretAsync(Team));
-        Assert.Equal((403, "Permission denied: Missing service:write on consul"), (reply.Status, reply.Body));
+        await _agent.ManageAsync("PUT", "/v1/agent/service/register", """{"Name":"db"}""");
+        Reply reply = await _agent.SendAsync("PUT", "/v1/agent/service/register", $$"""{"ID":"{{id}}","Name":"web"}""", await _agent.SecretAsync(Team));
+        Assert.Equal((403, $"Permission denied: Missing service:write on {id}"), (reply.Status, reply.Body));
     }
 
     [Fact]

@@ -18,7 +18,7 @@ internal static class LocalEntryAuthorization
     {
         if (!authorizer.MayWrite(AccessResource.Service, service.Service)) return MissingService(service.Service);
         if (state.Service(service.Id) is { } replaced && !authorizer.MayWrite(AccessResource.Service, replaced.Service))
-            return MissingService(service.Service);
+            return MissingService(replaced.Service);
         // A server's own service is only in the catalog. Deregistering a local service with its ID would remove it with the agent token.
         if (service.Id.Equals(LocalState.ConsulServiceId, StringComparison.OrdinalIgnoreCase)
             && !authorizer.MayWrite(AccessResource.Service, LocalState.ConsulServiceId))
