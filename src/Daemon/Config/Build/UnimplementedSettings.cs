@@ -35,7 +35,7 @@ internal static class UnimplementedSettings
     {
         // True matches this agent's behavior.
         "telemetry.retry_failed_connection" => !reader.Flag(key.Path),
-        // False asks for a validation that this agent lacks, and true is for keys that it may still reject.
+        // Neither value changes which keys this agent accepts.
         "disable_kv_key_validation" => true,
         // Both protocol versions are supported.
         "protocol" => false,

@@ -5,7 +5,7 @@ namespace Consul.Fast.Daemon.Dns.Answers;
 /// <summary>Answers a lookup that names a port.</summary>
 internal static class NamedPortSelection
 {
-    /// <summary>Returns the instances that have the port, each changed so that this is its only port.</summary>
+    /// <summary>Returns the instances that have the port, each with that number as its <c>Port</c>.</summary>
     public static IReadOnlyList<CheckServiceNode> Select(IReadOnlyList<CheckServiceNode> instances, string name) =>
     [
         .. from instance in instances

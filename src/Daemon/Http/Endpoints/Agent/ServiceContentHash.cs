@@ -10,7 +10,7 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary>
-/// The <c>ContentHash</c> of <c>/v1/agent/service/:id</c>. It equals Consul's for every service that is not a proxy or a gateway:
+/// The <c>ContentHash</c> of <c>/v1/agent/service/:id</c>. It equals Consul's except for proxies, gateways and named ports:
 /// a 64-bit FNV-1 hash over the type and field names of Consul's API structs and the field values.
 /// </summary>
 internal static class ServiceContentHash
