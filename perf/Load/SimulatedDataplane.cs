@@ -1,7 +1,7 @@
 using System.Net.Sockets;
 using System.Security.Authentication;
+using Consul.Fast.Daemon.Grpc.Wire;
 using Consul.Fast.Daemon.Rpc.Messages;
-using Consul.Fast.Daemon.Streaming.Wire;
 using Consul.Fast.Net.Protobuf;
 using Consul.Fast.Storage.Records;
 

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Text;
 using Consul.Fast.Daemon.Envoy.Resources;
-using Consul.Fast.Daemon.Streaming.Wire;
+using Consul.Fast.Daemon.Grpc.Wire;
 using Consul.Fast.Net.Protobuf;
 
 namespace Consul.Fast.Perf.Load;

@@ -1,5 +1,6 @@
 using System.Diagnostics;
-using Consul.Fast.Daemon.Streaming.Wire;
+using Consul.Fast.Daemon.Grpc.Subscriptions;
+using Consul.Fast.Daemon.Grpc.Wire;
 using Consul.Fast.Net.Protobuf;
 
 namespace Consul.Fast.Perf.Load;

@@ -1,5 +1,6 @@
 using System.Diagnostics;
-using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Pki;
+using Consul.Fast.Daemon.Pki.Mesh;
 
 namespace Consul.Fast.Perf.Micro;
 

@@ -70,14 +70,14 @@ public sealed class BlockingCallTests
         [("src/Daemon/Telemetry/Logging/SyslogOutput.cs", Sockets)] = "the thread that writes the log",
         [("src/Daemon/Telemetry/Metrics/MetricsServer.cs::CloseOnDisconnect", Sockets)] = "asks without waiting",
 
-        [("src/Daemon/Mesh/IntermediateCheck.cs", Chains)] = "its policy fetches nothing, and it runs a few times a year",
-        [("src/Daemon/Pki/CertificateChains.cs", Chains)] = "its policy fetches nothing, and it runs once per new certificate",
+        [("src/Daemon/Pki/Mesh/IntermediateCheck.cs", Chains)] = "its policy fetches nothing, and it runs a few times a year",
+        [("src/Daemon/Pki/Agents/CertificateChains.cs", Chains)] = "its policy fetches nothing, and it runs once per new certificate",
 
         [("src/Daemon/Cli/", Files)] = "a command has its process for itself",
         [("src/Daemon/Config/", Files)] = "the start; a reload runs on a work queue",
         [("src/Daemon/Host/", Files)] = "the start and the end; the configuration watch runs on a work queue",
         [("src/Daemon/Agent/Persistence/", Files)] = "runs on the agent's work queues",
-        [("src/Daemon/Agent/Renewal/CredentialStore.cs", Files)] = "the start, then a work queue",
+        [("src/Daemon/Agent/Certificates/Renewal/CredentialStore.cs", Files)] = "the start, then a work queue",
         [("src/Daemon/AutoJoin/CloudLookup.cs", Files)] = "runs on a work queue",
         [("src/Daemon/Files/", Files)] = "the start, commands, and work queues",
         [("src/Daemon/Pools/ClusterIdentity.cs", Files)] = "the start, and once in the life of a server",

@@ -11,10 +11,9 @@ public sealed class LayerTests
     /// <summary>Lowest layer first; <c>Host</c> wires them all together.</summary>
     private static readonly string[] s_layers =
     [
-        "Files", "Text", "Filter", "Config", "Telemetry", "Acl", "Mesh", "Pki", "Rpc", "Audit", "Streaming", "Json", "Envoy", "Pools",
-        "Grpc", "Role", "Outbound", "AutoJoin", "Login", "Compatibility", "Checks", "Client", "Cache", "Datacenters", "Server", "Agent",
-        "Xds", "Dns", "Http", "Cli", "Watch",
-        "Host",
+        "Files", "Text", "Filter", "Config", "Telemetry", "Acl", "Pki", "Rpc", "Audit", "Json", "Envoy", "Pools", "Grpc", "Role",
+        "Outbound", "AutoJoin", "Login", "Compatibility", "Checks", "Client", "Cache", "Datacenters", "Server", "Agent", "Xds", "Dns",
+        "Http", "Cli", "Watch", "Host",
     ];
 
     /// <summary>Files that depend on a higher layer. The list may only shrink.</summary>

@@ -1,9 +1,10 @@
 using Consul.Fast.Daemon.Acl;
-using Consul.Fast.Daemon.Agent.Renewal;
+using Consul.Fast.Daemon.Agent.Certificates;
+using Consul.Fast.Daemon.Agent.Certificates.Renewal;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Definitions;
 using Consul.Fast.Daemon.Login;
-using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Pki.Mesh;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging.Abstractions;

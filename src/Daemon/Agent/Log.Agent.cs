@@ -144,18 +144,6 @@ internal static partial class LogAgent
     [LoggerMessage(5647, LogLevel.Error, "failed to remove service file: service={ServiceId} error={Error}")]
     public static partial void ServiceFileNotRemoved(this ILogger logger, string serviceId, string error);
 
-    [LoggerMessage(5648, LogLevel.Warning,
-        "The TLS certificate expires soon, replace the file to reload it: file={File} expires={Expires} time_left={Left}")]
-    public static partial void CertificateExpiresSoon(this ILogger logger, string file, DateTime expires, TimeSpan left);
-
-    [LoggerMessage(5649, LogLevel.Error,
-        "The TLS certificate has expired, replace the file to reload it: file={File} expired={Expired}")]
-    public static partial void CertificateExpired(this ILogger logger, string file, DateTime expired);
-
-    [LoggerMessage(6456, LogLevel.Warning,
-        "A CA of the TLS certificate expires soon or has expired, rotate it: subject=\"{Subject}\" expiry={Expiry}")]
-    public static partial void CaExpires(this ILogger logger, string subject, DateTime expiry);
-
     [LoggerMessage(5650, LogLevel.Warning, "failed to fetch central service config: service={ServiceId} error={Error}")]
     public static partial void SettingsUnknown(this ILogger logger, string serviceId, string error);
 

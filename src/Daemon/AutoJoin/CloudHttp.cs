@@ -1,4 +1,4 @@
-using Consul.Fast.Daemon.AutoJoin.Formats;
+using Consul.Fast.Daemon.Json.Trees;
 using Consul.Fast.Daemon.Outbound;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Timers;

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using Consul.Fast.Daemon.AutoJoin.Formats;
+using Consul.Fast.Daemon.Json.Trees;
 using Consul.Fast.Daemon.Outbound;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Net;

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Consul.Fast.Daemon.AutoJoin.Formats;
+using Consul.Fast.Daemon.Json.Trees;
 
 namespace Consul.Fast.Daemon.AutoJoin;
 

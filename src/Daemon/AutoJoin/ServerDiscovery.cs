@@ -4,6 +4,7 @@ using Consul.Fast.Daemon.AutoJoin.Providers;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net;
+using Consul.Fast.Net.Names;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.AutoJoin;

@@ -1,9 +1,9 @@
 using Consul.Fast.Daemon.Grpc;
+using Consul.Fast.Daemon.Grpc.Subscriptions;
+using Consul.Fast.Daemon.Grpc.Wire;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
-using Consul.Fast.Daemon.Streaming;
-using Consul.Fast.Daemon.Streaming.Wire;
 using Consul.Fast.Net.Protobuf;
 using Consul.Fast.Net.Transport;
 

@@ -1,6 +1,6 @@
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Login;
-using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Pki.Mesh;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.ConfigEntries;

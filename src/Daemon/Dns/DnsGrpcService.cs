@@ -2,7 +2,7 @@ using System.Buffers;
 using Consul.Fast.Daemon.Dns.Listeners;
 using Consul.Fast.Daemon.Dns.Wire;
 using Consul.Fast.Daemon.Grpc;
-using Consul.Fast.Daemon.Streaming.Wire;
+using Consul.Fast.Daemon.Grpc.Wire;
 using Consul.Fast.Net.Buffers;
 using Consul.Fast.Net.Datagrams;
 using Consul.Fast.Net.Http2;

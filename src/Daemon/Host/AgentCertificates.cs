@@ -1,10 +1,10 @@
 using System.Security.Cryptography.X509Certificates;
 using Consul.Fast.Daemon.Acl;
-using Consul.Fast.Daemon.Agent;
-using Consul.Fast.Daemon.Agent.Renewal;
+using Consul.Fast.Daemon.Agent.Certificates;
+using Consul.Fast.Daemon.Agent.Certificates.Renewal;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Files;
-using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Pki;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Net.Timers;

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
-using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Net.Names;
 using Consul.Fast.Net.Transport;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Net;
-using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Net.Names;
 
 namespace Consul.Fast.Daemon.Outbound;
 

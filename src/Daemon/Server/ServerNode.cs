@@ -19,7 +19,7 @@ using Consul.Fast.Daemon.Server.Forwarding;
 using Consul.Fast.Daemon.Server.Grpc;
 using Consul.Fast.Daemon.Server.Intentions;
 using Consul.Fast.Daemon.Server.Leader;
-using Consul.Fast.Daemon.Server.PeerStreams;
+using Consul.Fast.Daemon.Server.Peering;
 using Consul.Fast.Daemon.Server.Port;
 using Consul.Fast.Daemon.Server.Recovery;
 using Consul.Fast.Daemon.Server.Replication;

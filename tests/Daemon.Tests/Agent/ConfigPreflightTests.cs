@@ -1,7 +1,8 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Agent;
 using Consul.Fast.Daemon.Config;
-using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Pki;
+using Consul.Fast.Daemon.Pki.Mesh;
 using Consul.Fast.Daemon.Tests.Config;
 
 namespace Consul.Fast.Daemon.Tests.Agent;

@@ -4,7 +4,6 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json.Nodes;
 using Consul.Fast.Daemon.AutoJoin;
-using Consul.Fast.Daemon.AutoJoin.Formats;
 using Consul.Fast.Daemon.Tests.Pools;
 using Consul.Fast.Net.Tests.Tls;
 

@@ -1,5 +1,5 @@
 using Consul.Fast.Daemon.Cache.Views.Core;
-using Consul.Fast.Daemon.Streaming.Wire;
+using Consul.Fast.Daemon.Grpc.Subscriptions;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Cache;

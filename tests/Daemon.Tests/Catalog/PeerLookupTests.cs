@@ -1,13 +1,13 @@
 using System.Text;
 using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Grpc.Subscriptions;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
-using Consul.Fast.Daemon.Streaming.Wire;
 using Consul.Fast.Daemon.Tests.Acl;
+using Consul.Fast.Daemon.Tests.Grpc;
 using Consul.Fast.Daemon.Tests.Rpc;
 using Consul.Fast.Daemon.Tests.Server;
-using Consul.Fast.Daemon.Tests.Streaming;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 

@@ -5,7 +5,7 @@ using System.Text.Json.Nodes;
 using Consul.Fast.Daemon.Agent.Persistence;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Login;
-using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Pki;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Server.Enrollment;
 using Consul.Fast.Daemon.Tests.Config;

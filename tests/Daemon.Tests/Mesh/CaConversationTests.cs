@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Pki;
 using Consul.Fast.Daemon.Server.Connect;
 using Consul.Fast.Daemon.Tests.Server;
 using Consul.Fast.Daemon.Tests.Server.Connect;

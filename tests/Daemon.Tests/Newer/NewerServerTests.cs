@@ -1,11 +1,11 @@
 using Consul.Fast.Daemon.Client;
 using Consul.Fast.Daemon.Grpc;
+using Consul.Fast.Daemon.Grpc.Wire;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
-using Consul.Fast.Daemon.Streaming.Wire;
+using Consul.Fast.Daemon.Tests.Grpc;
 using Consul.Fast.Daemon.Tests.Server;
-using Consul.Fast.Daemon.Tests.Streaming;
 using Consul.Fast.Net.Transport;
 using Consul.Fast.Storage.Records;
 using static Consul.Fast.Daemon.Tests.Newer.NewerRecording;

@@ -1,8 +1,8 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using Consul.Fast.Daemon.Cli.Credentials;
-using Consul.Fast.Daemon.Mesh;
 using Consul.Fast.Daemon.Pki;
+using Consul.Fast.Daemon.Pki.Agents;
 
 namespace Consul.Fast.Daemon.Tests.Pki;
 

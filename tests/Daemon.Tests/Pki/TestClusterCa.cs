@@ -4,7 +4,7 @@ using Consul.Fast.Daemon.Cli;
 using Consul.Fast.Daemon.Cli.Credentials;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
-using Consul.Fast.Daemon.Pki;
+using Consul.Fast.Daemon.Pki.Agents;
 
 namespace Consul.Fast.Daemon.Tests.Pki;
 

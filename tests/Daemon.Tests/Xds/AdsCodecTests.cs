@@ -1,5 +1,5 @@
 using Consul.Fast.Daemon.Envoy.Resources;
-using Consul.Fast.Daemon.Streaming.Wire;
+using Consul.Fast.Daemon.Grpc.Wire;
 using Consul.Fast.Daemon.Xds.Ads;
 using Consul.Fast.Net.Protobuf;
 using CsCheck;

@@ -9,6 +9,7 @@ using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Net.Names;
 using Consul.Fast.Net.Tls;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;

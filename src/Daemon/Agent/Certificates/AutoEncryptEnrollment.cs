@@ -5,6 +5,7 @@ using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Net;
+using Consul.Fast.Net.Names;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Agent.Certificates;

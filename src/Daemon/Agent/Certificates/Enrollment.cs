@@ -1,6 +1,7 @@
 using System.Net;
 using Consul.Fast.Daemon.Config;
-using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Pki;
+using Consul.Fast.Daemon.Pki.Mesh;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;

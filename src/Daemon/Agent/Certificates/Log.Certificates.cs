@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Agent.Certificates;
 
-/// <summary>Log messages about the agent's server-issued certificate. Event IDs 6420 to 6439.</summary>
+/// <summary>Log messages about the agent's certificate. New event IDs are from 6420 to 6439.</summary>
 internal static partial class CertificateLog
 {
     [LoggerMessage(6420, LogLevel.Information, "automatically upgraded to TLS")]
@@ -63,4 +63,16 @@ internal static partial class CertificateLog
 
     [LoggerMessage(5880, LogLevel.Warning, "ignoring join addresses from the servers that are templates or cloud auto-join entries")]
     public static partial void JoinEntryIgnored(ILogger logger);
+
+    [LoggerMessage(5648, LogLevel.Warning,
+        "The TLS certificate expires soon, replace the file to reload it: file={File} expires={Expires} time_left={Left}")]
+    public static partial void CertificateExpiresSoon(this ILogger logger, string file, DateTime expires, TimeSpan left);
+
+    [LoggerMessage(5649, LogLevel.Error,
+        "The TLS certificate has expired, replace the file to reload it: file={File} expired={Expired}")]
+    public static partial void CertificateExpired(this ILogger logger, string file, DateTime expired);
+
+    [LoggerMessage(6456, LogLevel.Warning,
+        "A CA of the TLS certificate expires soon or has expired, rotate it: subject=\"{Subject}\" expiry={Expiry}")]
+    public static partial void CaExpires(this ILogger logger, string subject, DateTime expiry);
 }

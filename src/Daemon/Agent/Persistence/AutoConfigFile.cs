@@ -1,7 +1,8 @@
 using System.Security.Cryptography.X509Certificates;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Files;
-using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Pki;
+using Consul.Fast.Daemon.Pki.Mesh;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Net.GoCompat;
 

@@ -1,7 +1,7 @@
 using System.Net;
-using Consul.Fast.Daemon.AutoJoin.Formats;
+using Consul.Fast.Daemon.Json.Trees;
 using Consul.Fast.Daemon.Outbound;
-using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Net.Names;
 using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Daemon.AutoJoin.Providers;

@@ -1,4 +1,4 @@
-using Consul.Fast.Daemon.AutoJoin.Formats;
+using Consul.Fast.Daemon.Json.Trees;
 
 namespace Consul.Fast.Daemon.AutoJoin.Providers;
 

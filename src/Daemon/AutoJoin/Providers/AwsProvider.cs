@@ -1,6 +1,6 @@
 using System.Text.Json;
-using Consul.Fast.Daemon.AutoJoin.Formats;
 using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Json.Trees;
 
 namespace Consul.Fast.Daemon.AutoJoin.Providers;
 

@@ -1,4 +1,4 @@
-using Consul.Fast.Daemon.AutoJoin.Formats;
+using Consul.Fast.Daemon.Json.Trees;
 using Consul.Fast.Daemon.Outbound;
 
 namespace Consul.Fast.Daemon.AutoJoin.Providers;

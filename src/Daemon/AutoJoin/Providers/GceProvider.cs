@@ -1,8 +1,8 @@
 using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Text;
-using Consul.Fast.Daemon.AutoJoin.Formats;
 using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Json.Trees;
 using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.AutoJoin.Providers;

@@ -1,5 +1,5 @@
 using System.Text;
-using Consul.Fast.Daemon.AutoJoin.Formats;
+using Consul.Fast.Daemon.Json.Trees;
 using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.AutoJoin.Providers;

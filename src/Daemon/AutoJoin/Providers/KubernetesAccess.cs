@@ -2,8 +2,8 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using Consul.Fast.Daemon.AutoJoin.Formats;
 using Consul.Fast.Daemon.Config.Sources;
+using Consul.Fast.Daemon.Json.Trees;
 using Consul.Fast.Daemon.Outbound;
 using Consul.Fast.Net.Platform;
 

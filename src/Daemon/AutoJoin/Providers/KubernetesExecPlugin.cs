@@ -1,6 +1,6 @@
 using System.Text;
-using Consul.Fast.Daemon.AutoJoin.Formats;
 using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Json.Trees;
 using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Daemon.AutoJoin.Providers;

@@ -1,7 +1,7 @@
 using System.Globalization;
-using Consul.Fast.Daemon.AutoJoin.Formats;
 using Consul.Fast.Daemon.Config.Flags;
-using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Daemon.Json.Trees;
+using Consul.Fast.Net.Names;
 
 namespace Consul.Fast.Daemon.AutoJoin.Providers;
 

@@ -1,4 +1,4 @@
-using Consul.Fast.Daemon.Streaming.Wire;
+using Consul.Fast.Daemon.Grpc.Subscriptions;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Cache.Views;

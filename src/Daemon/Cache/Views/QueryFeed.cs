@@ -1,7 +1,7 @@
+using Consul.Fast.Daemon.Grpc.Subscriptions;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
-using Consul.Fast.Daemon.Streaming.Wire;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cache.Views;

@@ -1,7 +1,7 @@
 using Consul.Fast.Daemon.Cache.Core;
 using Consul.Fast.Daemon.Cache.Views.Core;
+using Consul.Fast.Daemon.Grpc.Subscriptions;
 using Consul.Fast.Daemon.Rpc;
-using Consul.Fast.Daemon.Streaming.Wire;
 using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Records;
 

@@ -1,5 +1,5 @@
+using Consul.Fast.Daemon.Grpc.Subscriptions;
 using Consul.Fast.Daemon.Rpc.Messages;
-using Consul.Fast.Daemon.Streaming.Wire;
 
 namespace Consul.Fast.Daemon.Cache.Views;
 

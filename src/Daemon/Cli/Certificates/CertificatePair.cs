@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
-using Consul.Fast.Daemon.Mesh;
 using Consul.Fast.Daemon.Pki;
+using Consul.Fast.Daemon.Pki.Agents;
 using Consul.Fast.Net;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Platform;

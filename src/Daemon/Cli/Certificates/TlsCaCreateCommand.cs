@@ -1,6 +1,6 @@
 using Consul.Fast.Daemon.Config.Flags;
-using Consul.Fast.Daemon.Mesh;
 using Consul.Fast.Daemon.Pki;
+using Consul.Fast.Daemon.Pki.Agents;
 
 namespace Consul.Fast.Daemon.Cli.Certificates;
 

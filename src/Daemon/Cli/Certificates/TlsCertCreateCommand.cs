@@ -1,7 +1,7 @@
 using System.Net;
 using Consul.Fast.Daemon.Config.Flags;
-using Consul.Fast.Daemon.Mesh;
 using Consul.Fast.Daemon.Pki;
+using Consul.Fast.Daemon.Pki.Agents;
 
 namespace Consul.Fast.Daemon.Cli.Certificates;
 

@@ -3,8 +3,8 @@ using Consul.Fast.Daemon.Cli.Connect.Proxy;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Daemon.Config.Runtime;
-using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Telemetry.Logging;
+using Consul.Fast.Net.Names;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Cli.Connect;

@@ -1,8 +1,8 @@
 using System.Security.Cryptography.X509Certificates;
 using Consul.Fast.Daemon.Cli.Certificates;
 using Consul.Fast.Daemon.Config.Sources;
-using Consul.Fast.Daemon.Mesh;
 using Consul.Fast.Daemon.Pki;
+using Consul.Fast.Daemon.Pki.Agents;
 using Consul.Fast.Net;
 using Consul.Fast.Net.GoCompat;
 

@@ -1,6 +1,6 @@
 using System.Text;
 using Consul.Fast.Daemon.Files;
-using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Pki;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Platform;
 

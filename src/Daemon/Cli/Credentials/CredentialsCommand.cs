@@ -1,6 +1,6 @@
 using Consul.Fast.Daemon.Cli.Init;
 using Consul.Fast.Daemon.Config.Flags;
-using Consul.Fast.Daemon.Pki;
+using Consul.Fast.Daemon.Pki.Agents;
 
 namespace Consul.Fast.Daemon.Cli.Credentials;
 

@@ -1,7 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using Consul.Fast.Daemon.Cli.Certificates;
-using Consul.Fast.Daemon.Mesh;
 using Consul.Fast.Daemon.Pki;
+using Consul.Fast.Daemon.Pki.Agents;
 using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Credentials;

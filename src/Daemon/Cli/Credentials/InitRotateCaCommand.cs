@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Consul.Fast.Daemon.Cli.Init;
 using Consul.Fast.Daemon.Config.Flags;
-using Consul.Fast.Daemon.Pki;
+using Consul.Fast.Daemon.Pki.Agents;
 using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Credentials;

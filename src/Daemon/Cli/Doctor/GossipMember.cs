@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
-using Consul.Fast.Daemon.Pki;
+using Consul.Fast.Daemon.Pki.Agents;
 using Consul.Fast.Daemon.Pools;
 
 namespace Consul.Fast.Daemon.Cli.Doctor;

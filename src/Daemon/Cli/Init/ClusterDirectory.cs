@@ -62,7 +62,7 @@ internal sealed class ClusterDirectory(string root)
     }
 
     /// <summary>Adds a host's configuration and certificates.</summary>
-    /// <exception cref="Mesh.CertificateException">The CA cannot issue the certificates.</exception>
+    /// <exception cref="Pki.CertificateException">The CA cannot issue the certificates.</exception>
     public void AddHostFiles(NewFiles files, NewHost host, AgentConfigText config, ClusterCa ca, long days)
     {
         string directory = GetHostDirectory(host.Name);

@@ -1,5 +1,5 @@
 using Consul.Fast.Daemon.Config.Flags;
-using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Pki;
 
 namespace Consul.Fast.Daemon.Cli.Init;
 

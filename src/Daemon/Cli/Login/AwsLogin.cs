@@ -1,7 +1,7 @@
 using System.Text;
 using Consul.Fast.Daemon.AutoJoin;
-using Consul.Fast.Daemon.AutoJoin.Formats;
 using Consul.Fast.Daemon.AutoJoin.Providers;
+using Consul.Fast.Daemon.Json.Trees;
 using Consul.Fast.Daemon.Login.Aws;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Net;

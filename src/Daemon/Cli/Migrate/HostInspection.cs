@@ -1,11 +1,12 @@
 using System.Text;
 using Consul.Fast.Daemon.Agent;
+using Consul.Fast.Daemon.Agent.Certificates;
 using Consul.Fast.Daemon.Agent.Persistence;
 using Consul.Fast.Daemon.Compatibility;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Config.Sources;
-using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Pki.Mesh;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Gossip.Wire.Security;
 using Consul.Fast.Net.GoCompat;

@@ -3,7 +3,7 @@ using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Cli.ConfigEntries;
 using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Daemon.Json;
-using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Pki.Mesh;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.ConfigEntries;

@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 using Consul.Fast.Daemon.Envoy.EscapeHatches;
 using Consul.Fast.Daemon.Envoy.Peers;
 using Consul.Fast.Daemon.Envoy.Schema;
-using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Pki.Mesh;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Storage.ConfigEntries;
 

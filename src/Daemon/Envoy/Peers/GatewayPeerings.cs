@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 using Consul.Fast.Daemon.Envoy.Common;
 using Consul.Fast.Daemon.Envoy.Gateways;
 using Consul.Fast.Daemon.Envoy.Snapshot;
-using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Pki.Mesh;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 

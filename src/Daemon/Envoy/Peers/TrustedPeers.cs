@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Consul.Fast.Daemon.Envoy.Common;
 using Consul.Fast.Daemon.Envoy.Snapshot;
-using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Pki.Mesh;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 

@@ -3,7 +3,7 @@ using Consul.Fast.Daemon.Envoy.Common;
 using Consul.Fast.Daemon.Envoy.Resources;
 using Consul.Fast.Daemon.Envoy.Schema;
 using Consul.Fast.Daemon.Envoy.Snapshot;
-using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Pki.Mesh;
 using Consul.Fast.Storage.ConfigEntries;
 
 namespace Consul.Fast.Daemon.Envoy.Proxyless;

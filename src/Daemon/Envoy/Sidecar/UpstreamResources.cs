@@ -3,7 +3,7 @@ using Consul.Fast.Daemon.Envoy.Common;
 using Consul.Fast.Daemon.Envoy.EscapeHatches;
 using Consul.Fast.Daemon.Envoy.Peers;
 using Consul.Fast.Daemon.Envoy.Snapshot;
-using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Pki.Mesh;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.ConfigEntries;

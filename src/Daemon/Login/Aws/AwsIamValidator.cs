@@ -1,6 +1,6 @@
 using System.Text;
 using Consul.Fast.Daemon.AutoJoin;
-using Consul.Fast.Daemon.AutoJoin.Formats;
+using Consul.Fast.Daemon.Json.Trees;
 using Consul.Fast.Daemon.Outbound;
 
 namespace Consul.Fast.Daemon.Login.Aws;

@@ -2,7 +2,8 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Pki;
+using Consul.Fast.Daemon.Pki.Mesh;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 

@@ -1,4 +1,4 @@
-using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Pki;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Net.Tasks;
 using Consul.Fast.Net.Timers;

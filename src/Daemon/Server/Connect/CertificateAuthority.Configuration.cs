@@ -1,4 +1,4 @@
-using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Pki.Mesh;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Server.Connect.Vault;

@@ -1,4 +1,4 @@
-using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Pki.Mesh;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Net.Tasks;

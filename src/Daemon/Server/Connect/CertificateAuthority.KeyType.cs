@@ -1,4 +1,4 @@
-using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Pki.Mesh;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Server.Connect;

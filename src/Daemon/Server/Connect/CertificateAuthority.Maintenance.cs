@@ -1,4 +1,4 @@
-using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Pki.Mesh;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Commands;

@@ -1,4 +1,4 @@
-using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Pki.Mesh;
 using Consul.Fast.Daemon.Server.Connect.Vault;
 using Consul.Fast.Daemon.Server.Leader;
 using Consul.Fast.Net.Tasks;

@@ -1,4 +1,4 @@
-using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Pki.Mesh;
 
 namespace Consul.Fast.Daemon.Server.Connect;
 

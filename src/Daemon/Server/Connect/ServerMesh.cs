@@ -1,9 +1,10 @@
 using Consul.Fast.Daemon.Config;
-using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Pki.Mesh;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Server.Connect.Vault;
 using Consul.Fast.Daemon.Server.Intentions;
 using Consul.Fast.Daemon.Server.Leader;
+using Consul.Fast.Daemon.Server.Peering;
 using Consul.Fast.Daemon.Server.Replication;
 using Consul.Fast.Daemon.Server.Services;
 using Microsoft.Extensions.Logging;

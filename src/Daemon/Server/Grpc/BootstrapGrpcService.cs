@@ -1,10 +1,10 @@
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Grpc;
+using Consul.Fast.Daemon.Grpc.Wire;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Server.Forwarding;
 using Consul.Fast.Daemon.Server.Services;
-using Consul.Fast.Daemon.Streaming.Wire;
 using Consul.Fast.Net.Http2;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;

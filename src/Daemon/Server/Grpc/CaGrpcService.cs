@@ -1,10 +1,11 @@
 using Consul.Fast.Daemon.Grpc;
-using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Grpc.Wire;
+using Consul.Fast.Daemon.Pki;
+using Consul.Fast.Daemon.Pki.Mesh;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Server.Forwarding;
-using Consul.Fast.Daemon.Streaming.Wire;
 using Consul.Fast.Net.Http2;
 using Consul.Fast.Net.Protobuf;
 using Consul.Fast.Storage.Records;

@@ -1,10 +1,10 @@
 using Consul.Fast.Daemon.Grpc;
+using Consul.Fast.Daemon.Grpc.Wire;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Server.Dataplanes;
 using Consul.Fast.Daemon.Server.Forwarding;
-using Consul.Fast.Daemon.Streaming.Wire;
 using Consul.Fast.Net.Http2;
 using Consul.Fast.Net.Tasks;
 

@@ -1,6 +1,6 @@
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Grpc;
-using Consul.Fast.Daemon.Streaming.Wire;
+using Consul.Fast.Daemon.Grpc.Wire;
 using Consul.Fast.Net.Http2;
 
 namespace Consul.Fast.Daemon.Server.Grpc;

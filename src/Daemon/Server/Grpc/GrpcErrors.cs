@@ -1,7 +1,7 @@
 using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Grpc.Wire;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Methods;
-using Consul.Fast.Daemon.Streaming.Wire;
 using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Server.Grpc;

@@ -1,7 +1,7 @@
 using System.Buffers;
 using Consul.Fast.Daemon.Datacenters;
-using Consul.Fast.Daemon.Streaming;
-using Consul.Fast.Daemon.Streaming.Wire;
+using Consul.Fast.Daemon.Grpc.Subscriptions;
+using Consul.Fast.Daemon.Grpc.Wire;
 using Consul.Fast.Net.Http2;
 using Consul.Fast.Net.Transport;
 

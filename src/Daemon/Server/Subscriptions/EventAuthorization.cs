@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using Consul.Fast.Daemon.Acl;
-using Consul.Fast.Daemon.Streaming.Wire;
+using Consul.Fast.Daemon.Grpc.Subscriptions;
+using Consul.Fast.Daemon.Grpc.Wire;
 using Consul.Fast.Net.Protobuf;
 
 namespace Consul.Fast.Daemon.Server.Subscriptions;

@@ -1,5 +1,5 @@
 using Consul.Fast.Daemon.Cache;
-using Consul.Fast.Daemon.Streaming.Wire;
+using Consul.Fast.Daemon.Grpc.Subscriptions;
 using Consul.Fast.Storage.State;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;

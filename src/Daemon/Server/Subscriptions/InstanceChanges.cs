@@ -1,4 +1,4 @@
-using Consul.Fast.Daemon.Streaming.Wire;
+using Consul.Fast.Daemon.Grpc.Subscriptions;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Server.Subscriptions;

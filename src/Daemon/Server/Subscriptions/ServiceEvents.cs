@@ -1,6 +1,7 @@
 using Consul.Fast.Daemon.Cache;
 using Consul.Fast.Daemon.Cache.Core;
-using Consul.Fast.Daemon.Streaming.Wire;
+using Consul.Fast.Daemon.Grpc.Subscriptions;
+using Consul.Fast.Daemon.Grpc.Wire;
 using Consul.Fast.Net.Protobuf;
 using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Records;

@@ -1,8 +1,9 @@
 using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Grpc.Subscriptions;
+using Consul.Fast.Daemon.Grpc.Wire;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Server.Forwarding;
 using Consul.Fast.Daemon.Server.Grpc;
-using Consul.Fast.Daemon.Streaming.Wire;
 using Consul.Fast.Net.Http2;
 using Consul.Fast.Net.Protobuf;
 using Consul.Fast.Storage.State;

@@ -1,4 +1,4 @@
-using Consul.Fast.Daemon.Streaming.Wire;
+using Consul.Fast.Daemon.Grpc.Wire;
 
 namespace Consul.Fast.Daemon.Xds.Ads;
 

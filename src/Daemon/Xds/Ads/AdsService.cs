@@ -1,5 +1,5 @@
 using Consul.Fast.Daemon.Grpc;
-using Consul.Fast.Daemon.Streaming.Wire;
+using Consul.Fast.Daemon.Grpc.Wire;
 using Consul.Fast.Net.Http2;
 using Consul.Fast.Net.Metrics;
 

@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Grpc;
-using Consul.Fast.Daemon.Streaming.Wire;
+using Consul.Fast.Daemon.Grpc.Wire;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.Http2;
 using Consul.Fast.Net.Metrics;

@@ -1,7 +1,7 @@
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Envoy.Resources;
+using Consul.Fast.Daemon.Grpc.Wire;
 using Consul.Fast.Daemon.Role;
-using Consul.Fast.Daemon.Streaming.Wire;
 using Consul.Fast.Daemon.Xds.Ads;
 using Consul.Fast.Daemon.Xds.Delta;
 using Consul.Fast.Daemon.Xds.Watches;

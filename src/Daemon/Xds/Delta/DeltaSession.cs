@@ -2,7 +2,7 @@ using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Envoy.Rbac;
 using Consul.Fast.Daemon.Envoy.Resources;
 using Consul.Fast.Daemon.Envoy.Snapshot;
-using Consul.Fast.Daemon.Streaming.Wire;
+using Consul.Fast.Daemon.Grpc.Wire;
 using Consul.Fast.Daemon.Xds.Ads;
 using Consul.Fast.Daemon.Xds.Delta.Core;
 using Consul.Fast.Daemon.Xds.Watches;

@@ -1,6 +1,6 @@
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Envoy.Resources;
-using Consul.Fast.Daemon.Streaming.Wire;
+using Consul.Fast.Daemon.Grpc.Wire;
 using Consul.Fast.Daemon.Xds.Ads;
 using Consul.Fast.Daemon.Xds.Watches;
 using Consul.Fast.Daemon.Xds.Watches.Core;

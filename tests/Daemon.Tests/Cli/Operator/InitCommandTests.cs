@@ -1,6 +1,7 @@
 using System.Net;
 using System.Runtime.Versioning;
 using Consul.Fast.Daemon.Agent;
+using Consul.Fast.Daemon.Agent.Certificates;
 using Consul.Fast.Daemon.Cli.Init;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Tests.Config;

@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Envoy.Snapshot;
-using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Pki;
+using Consul.Fast.Daemon.Pki.Mesh;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Xds.Watches;
 

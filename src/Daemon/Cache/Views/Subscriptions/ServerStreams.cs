@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using Consul.Fast.Daemon.Client;
-using Consul.Fast.Daemon.Streaming;
+using Consul.Fast.Daemon.Grpc.Subscriptions;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Net.Transport;
 using Microsoft.Extensions.Logging;

@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using Consul.Fast.Daemon.Grpc.Subscriptions;
+using Consul.Fast.Daemon.Grpc.Wire;
 using Consul.Fast.Daemon.Rpc;
-using Consul.Fast.Daemon.Streaming;
-using Consul.Fast.Daemon.Streaming.Wire;
 using Consul.Fast.Net.Protobuf;
 using Consul.Fast.Storage.Records;
 

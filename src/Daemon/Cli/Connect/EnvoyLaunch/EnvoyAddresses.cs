@@ -3,7 +3,6 @@ using System.Net.Sockets;
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Envoy.Bootstrap;
-using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Names;
 using Consul.Fast.Net.Text;

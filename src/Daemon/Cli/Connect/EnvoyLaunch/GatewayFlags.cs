@@ -5,8 +5,8 @@ using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Daemon.Config.Templates;
 using Consul.Fast.Daemon.Json;
-using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Net.Names;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cli.Connect.EnvoyLaunch;

@@ -3,8 +3,8 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
-using Consul.Fast.Daemon.Mesh;
 using Consul.Fast.Daemon.Outbound;
+using Consul.Fast.Daemon.Pki.Mesh;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Cli.Connect.Proxy;

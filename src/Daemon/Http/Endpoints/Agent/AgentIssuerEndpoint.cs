@@ -1,9 +1,9 @@
 using System.Text;
-using Consul.Fast.Daemon.Agent.Renewal;
+using Consul.Fast.Daemon.Agent.Certificates.Renewal;
 using Consul.Fast.Daemon.Files;
 using Consul.Fast.Daemon.Http.Routing;
-using Consul.Fast.Daemon.Mesh;
 using Consul.Fast.Daemon.Pki;
+using Consul.Fast.Daemon.Pki.Agents;
 using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;

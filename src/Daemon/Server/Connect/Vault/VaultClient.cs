@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Net;
 using System.Text.Json;
-using Consul.Fast.Daemon.AutoJoin.Formats;
 using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Json.Trees;
 using Consul.Fast.Daemon.Outbound;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.GoCompat;

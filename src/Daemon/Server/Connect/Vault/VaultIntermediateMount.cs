@@ -1,6 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
-using Consul.Fast.Daemon.AutoJoin.Formats;
-using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Json.Trees;
+using Consul.Fast.Daemon.Pki.Mesh;
 using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Server.Connect.Vault;

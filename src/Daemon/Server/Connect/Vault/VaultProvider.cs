@@ -1,4 +1,5 @@
-using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Pki;
+using Consul.Fast.Daemon.Pki.Mesh;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Connect.Vault;

@@ -1,6 +1,6 @@
 using System.Globalization;
-using Consul.Fast.Daemon.AutoJoin.Formats;
-using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Json.Trees;
+using Consul.Fast.Daemon.Pki.Mesh;
 using Consul.Fast.Net;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Metrics;

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
-using Consul.Fast.Daemon.Mesh;
 using Consul.Fast.Daemon.Outbound;
+using Consul.Fast.Daemon.Pki.Mesh;
 using Consul.Fast.Net;
 using Consul.Fast.Net.Platform;
 using Consul.Fast.Net.Timers;

@@ -1,5 +1,5 @@
 using Consul.Fast.Daemon.Envoy.Resources;
-using Consul.Fast.Daemon.Streaming.Wire;
+using Consul.Fast.Daemon.Grpc.Wire;
 using Consul.Fast.Daemon.Xds.Ads;
 
 namespace Consul.Fast.Daemon.Xds.Delta.Core;

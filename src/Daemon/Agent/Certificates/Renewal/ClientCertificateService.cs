@@ -1,0 +1,58 @@
+using System.Net;
+using System.Security.Cryptography.X509Certificates;
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Pki;
+using Consul.Fast.Daemon.Pki.Agents;
+using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Gossip.Membership;
+using Microsoft.Extensions.Logging;
+
+namespace Consul.Fast.Daemon.Agent.Certificates.Renewal;
+
+/// <summary>
+/// Renews client certificates on a server. A client needs both its current key and <c>node:write</c> on its node, so deleting its token
+/// ends its renewals. Thread safe.
+/// </summary>
+internal sealed class ClientCertificateService(
+    CredentialStore store, IMembership lan, Func<ITokenResolver> tokens, TimeProvider time, ILogger logger)
+{
+    private const int MaxChainLength = 32 * 1024;
+
+    public string GetHistory() => store.Current.History!.ToPem();
+
+    public async ValueTask<RpcResult<string>> RenewAsync(RenewalRequest request)
+    {
+        ResolvedToken caller = await tokens().ResolveAsync(request.Token);
+        if (caller.Error is { } error) return RpcResult<string>.Fail(error);
+        // With down_policy = "allow", a deleted token would pass while the primary datacenter is unreachable.
+        if (caller.IsFromDownPolicy || !caller.Authorizer.MayWrite(AccessResource.Node, request.Node))
+            return RpcResult<string>.Fail($"{AccessErrors.PermissionDenied}: the agent token needs node:write on its node");
+        if (request.Certificate.Length > MaxChainLength) return RpcResult<string>.Fail("the current certificate is too large");
+        try
+        {
+            string chain = Certify(request);
+            RenewalLog.ClientRenewed(logger, request.Node, caller.AccessorId);
+            return RpcResult<string>.Ok(chain);
+        }
+        catch (CertificateException ex)
+        {
+            return RpcResult<string>.Fail(ex.Message);
+        }
+    }
+
+    private string Certify(RenewalRequest request)
+    {
+        (AgentConfig config, Issuer issuer) = (store.Config, store.Current.Issuer!);
+        (string, IPAddress)[] servers =
+        [
+            .. lan.Members.Where(static member => member.Status != MemberStatus.Left && ServerTags.TryRead(member, out _))
+                .Select(static member => (member.Name, member.Address)),
+        ];
+        var rules = new ClientRenewalRules(issuer.History, config.Node.Datacenter, config.Dns.Domain.TrimEnd('.'), servers);
+        (CertificateNaming naming, PublicKey key) =
+            rules.Approve(request.Node, CertificateChains.Parse(request.Certificate, "the request"), request.NewKey, request.Proof);
+        return issuer.Certify(naming, key, time.GetUtcNow(), config.AutoRenew!.Lifetime);
+    }
+}

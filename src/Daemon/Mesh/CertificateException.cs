@@ -1,4 +1,0 @@
-namespace Consul.Fast.Daemon.Mesh;
-
-/// <summary>Thrown when a certificate cannot be created or parsed. The message is shown to the user.</summary>
-internal sealed class CertificateException(string message) : Exception(message);

@@ -1,0 +1,76 @@
+using System.Net;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Consul.Fast.Net.GoCompat;
+
+namespace Consul.Fast.Daemon.Pki.Agents;
+
+/// <summary>
+/// Decides which certificate a client may obtain: one with the names of a client certificate that it already holds, even an expired one.
+/// It cannot choose any name, and never gets one that identifies a server.
+/// </summary>
+/// <param name="Domain">The cluster's domain, without a trailing dot.</param>
+/// <param name="Servers">The names and addresses of the datacenter's servers.</param>
+internal sealed record ClientRenewalRules(
+    CaHistory History, string Datacenter, string Domain, IReadOnlyList<(string Name, IPAddress Address)> Servers)
+{
+    private const string Purpose = "certificate renewal";
+
+    /// <summary>Proves that the holder of a certificate's key requests a certificate for the new key.</summary>
+    public static byte[] CreateProof(SigningKey current, byte[] newKey) => Signatures.Sign(current, Purpose, newKey);
+
+    /// <summary>Returns the names and the key of the new certificate.</summary>
+    /// <param name="chain">The client's current certificate and its intermediates.</param>
+    /// <param name="newKey">A DER-encoded SubjectPublicKeyInfo.</param>
+    /// <exception cref="CertificateException">The request is rejected.</exception>
+    public (CertificateNaming Naming, PublicKey Key) Approve(
+        string node, IReadOnlyList<X509Certificate2> chain, ReadOnlySpan<byte> newKey, ReadOnlySpan<byte> proof)
+    {
+        X509Certificate2 current = chain[0];
+        if (CertificateChains.FindCa(chain, History.Cas) is null)
+            throw new CertificateException("the current certificate was not issued by this cluster's CA");
+        if (!Signatures.Verify(current, Purpose, newKey, proof))
+            throw new CertificateException("the request is not signed with the key of the current certificate");
+        if (CertificateChains.IsCa(current)) throw new CertificateException("a CA certificate cannot be renewed");
+        try
+        {
+            (string[] names, IPAddress[] addresses) = CertificateNaming.ReadNames(current);
+            string role = $"client.{Datacenter}.{Domain}";
+            CheckNames(names, addresses, [role, node]);
+            return (CertificateNaming.CreateAgent(role, names, addresses), PublicKey.CreateFromSubjectPublicKeyInfo(newKey, out _));
+        }
+        catch (CryptographicException ex)
+        {
+            throw new CertificateException($"the current certificate or the new key is malformed: {ex.Message}");
+        }
+    }
+
+    private void CheckNames(string[] names, IPAddress[] addresses, string[] required)
+    {
+        if (names.FirstOrDefault(IsServerName) is { } name)
+            throw new CertificateException($"the name {GoText.Quote(name)} in the current certificate could identify a server");
+        if (addresses.FirstOrDefault(IsServerAddress) is { } address)
+            throw new CertificateException($"the address {address} in the current certificate belongs to a server");
+        if (required.FirstOrDefault(wanted => !names.Contains(wanted, StringComparer.OrdinalIgnoreCase)) is { } missing)
+            throw new CertificateException($"the current certificate lacks the name {GoText.Quote(missing)}");
+    }
+
+    /// <summary>Matches <c>server.DC.DOMAIN</c> of every datacenter, the names below it, and the wildcards that cover them.</summary>
+    private bool IsServerName(string name)
+    {
+        name = name.TrimEnd('.');
+        if (name.Equals("localhost", StringComparison.OrdinalIgnoreCase)) return false;
+        if (Servers.Any(server => server.Name.Equals(name, StringComparison.OrdinalIgnoreCase))) return true;
+        if (name.Contains('*', StringComparison.Ordinal)) return true;
+        return name.EndsWith($".{Domain}", StringComparison.OrdinalIgnoreCase)
+            && name[..^(Domain.Length + 1)].Split('.') is [.., var role, _] && role.Equals("server", StringComparison.OrdinalIgnoreCase);
+    }
+
+    /// <summary>Every agent's certificate has the loopback address.</summary>
+    private bool IsServerAddress(IPAddress address)
+    {
+        if (address.IsIPv4MappedToIPv6) address = address.MapToIPv4();
+        return !address.Equals(IPAddress.Loopback) && !address.Equals(IPAddress.IPv6Loopback)
+            && Servers.Any(server => server.Address.Equals(address));
+    }
+}

@@ -1,4 +1,0 @@
-namespace Consul.Fast.Daemon.Pki;
-
-/// <summary>A new certificate and its private key, both PEM-encoded.</summary>
-internal sealed record IssuedCertificate(string Certificate, string Key);

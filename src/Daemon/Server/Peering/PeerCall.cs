@@ -1,0 +1,112 @@
+using System.Globalization;
+using System.Net;
+using System.Security.Cryptography;
+using Consul.Fast.Daemon.Grpc;
+using Consul.Fast.Daemon.Grpc.Wire;
+using Consul.Fast.Daemon.Server.Peering.Core;
+using Consul.Fast.Daemon.Server.Peering.Wire;
+using Consul.Fast.Net.Http2;
+using Consul.Fast.Net.Names;
+using Consul.Fast.Net.Timers;
+using Consul.Fast.Net.Tls;
+using Consul.Fast.Net.Transport;
+using Consul.Fast.Storage.Records;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Consul.Fast.Daemon.Server.Peering;
+
+/// <summary>A gRPC call to a peer's server, on its own TLS connection. Nothing is sent before the server has been verified.</summary>
+internal sealed class PeerCall : IAsyncDisposable
+{
+    /// <summary>The timeout for resolving a name, for connecting, and for the TLS handshake.</summary>
+    private static readonly TimeSpan s_dialTimeout = TimeSpan.FromSeconds(5);
+
+    private readonly TcpConnection _connection;
+    private readonly Http2Connection _http;
+    private readonly Task<string?> _reading;
+
+    private PeerCall(TcpConnection connection, TimerWheel timers, string serverName, string path)
+    {
+        _connection = connection;
+        HeaderField[] headers =
+        [
+            new(":method", "POST"), new(":scheme", "https"), new(":path", path), new(":authority", serverName),
+            GrpcRouter.ContentType, new("te", "trailers"),
+        ];
+        _http = Http2Connection.Connect(connection, timers, headers, out Http2Stream stream);
+        Stream = stream;
+        _reading = _http.RunAsync();
+    }
+
+    public Http2Stream Stream { get; }
+
+    /// <summary>The status with which the server has ended the call, or the reason that it has none.</summary>
+    public GrpcStatus Status =>
+        int.TryParse(Stream.FindHeader(GrpcStatus.CodeTrailer), NumberStyles.None, CultureInfo.InvariantCulture, out int code)
+            ? new GrpcStatus((GrpcCode)code, PeerProblems.Shorten(GrpcStatus.Unescape(Stream.FindHeader(GrpcStatus.MessageTrailer))))
+            : new GrpcStatus(GrpcCode.Unavailable, "the connection or the call ended without a status");
+
+    /// <returns>The call, whose request starts with its first write, or an error.</returns>
+    public static async ValueTask<(PeerCall? Call, string? Error)> DialAsync(
+        PeerContext context, ClusterPeering dialer, string address, string path, CancellationToken cancellation)
+    {
+        if (PeerServerAddress.Split(address, out string host, out ushort port) is { } invalid) return (null, invalid);
+        if (LoadRoots(context, dialer, out string? error) is not { } tls) return (null, "the peer's CA is unusable: " + error);
+        NameLookupResult found = await ResolveAsync(host, context.Time, cancellation);
+        // The OS chooses the source address, because the route to a peer may use another interface than the cluster does.
+        var tcp = new TcpDialer { Network = context.Server.Agent.Network, Timeout = s_dialTimeout };
+        error = found.Error;
+        // A name of several servers must not always lead to the same follower.
+        foreach (IPAddress ip in found.Addresses.Shuffle().TakeWhile(_ => !cancellation.IsCancellationRequested))
+        {
+            TlsHandshake handshake = tls.ForNamedServer(dialer.PeerServerName, context.Time.GetUtcNow());
+            (TcpConnection? connection, error) = await tcp.DialTlsAsync(new IPEndPoint(ip, port), handshake, cancellation);
+            if (connection is not null) return (new PeerCall(connection, context.Server.Agent.Timers, dialer.PeerServerName, path), null);
+        }
+
+        return (null, PeerProblems.Shorten(error ?? "operation was canceled"));
+    }
+
+    /// <summary>Ends the request and waits for the end of the call, because closing earlier could discard the last message.</summary>
+    public async Task FinishAsync(TimeProvider time, CancellationToken cancellation)
+    {
+        Stream.EndRequest();
+        using var timeout = new TimeoutSource(PeerStreamDriver.CloseTimeout, time, cancellation);
+        await StreamSignal.ReadAsync(Stream, static _ => true, timeout.Token);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _connection.Abort(CloseReason.LocalClose);
+        await _reading;
+        _http.Dispose();
+        await _connection.DisposeAsync();
+    }
+
+    private static TlsContext? LoadRoots(PeerContext context, ClusterPeering dialer, out string? error)
+    {
+        try
+        {
+            TlsSettings settings = context.CreateTlsSettings(new AutoConfigCertificates("", "", dialer.PeerCaPems ?? [], []));
+            return TlsContext.TryLoad(settings, NullLogger.Instance, out error);
+        }
+        catch (CryptographicException ex)
+        {
+            error = ex.Message;
+            return null;
+        }
+    }
+
+    private static async ValueTask<NameLookupResult> ResolveAsync(string host, TimeProvider time, CancellationToken cancellation)
+    {
+        using var timeout = new TimeoutSource(s_dialTimeout, time, cancellation);
+        try
+        {
+            return await NameResolver.Peers.ResolveAsync(host, timeout.Token);
+        }
+        catch (OperationCanceledException)
+        {
+            return new NameLookupResult([], $"lookup {host}: {TlsHandshake.TimedOut}");
+        }
+    }
+}
