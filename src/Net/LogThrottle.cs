@@ -11,6 +11,7 @@ public sealed class LogThrottle
 
     /// <summary>The timestamp at which the current interval began.</summary>
     private long _start = Never;
+    private string? _message;
 
     private LogThrottle(TimeSpan interval, TimeProvider time, bool restartsOnSuppression) =>
         (_interval, _time, _restartsOnSuppression) = (interval, time, restartsOnSuppression);
@@ -20,6 +21,19 @@ public sealed class LogThrottle
 
     /// <summary>Creates a throttle that logs the first occurrence, and no other until a minute has passed without any.</summary>
     public static LogThrottle OncePerSeries(TimeProvider time) => new(TimeSpan.FromMinutes(1), time, restartsOnSuppression: true);
+
+    /// <summary>Creates a throttle for <see cref="ShouldLog(string)"/> that never repeats a message.</summary>
+    public static LogThrottle OnChange(TimeProvider time) => OncePer(TimeSpan.MaxValue, time);
+
+    /// <summary>Lets the next occurrence be logged. Call it when the problem has ended.</summary>
+    public void Reset() => Volatile.Write(ref _start, Never);
+
+    /// <summary>Like <see cref="ShouldLog()"/>, but a message that differs from the previous one is always logged.</summary>
+    public bool ShouldLog(string message)
+    {
+        if (Interlocked.Exchange(ref _message, message) != message) Reset();
+        return ShouldLog();
+    }
 
     /// <summary>Records an occurrence, and returns whether the caller should log it.</summary>
     public bool ShouldLog()

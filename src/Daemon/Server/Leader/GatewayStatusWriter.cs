@@ -1,3 +1,4 @@
+using Consul.Fast.Net;
 using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.Records;
@@ -37,7 +38,7 @@ internal sealed partial class GatewayStatusWriter(IServerContext server, Command
     private async Task RunAsync(CancellationToken leadership)
     {
         var watches = new WatchSet();
-        string? loggedError = null;
+        var failureLog = LogThrottle.OnChange(server.Time);
         do
         {
             ClusterState state = server.Store.Current;
@@ -46,8 +47,8 @@ internal sealed partial class GatewayStatusWriter(IServerContext server, Command
             IReadOnlyList<ConfigEntryRequest> writes =
                 GatewayStatusPlan.FindWrites(state, GoTime.From(server.Time.GetUtcNow().UtcDateTime), watches);
             string? error = writes.Count == 0 ? null : await WriteAsync(writes, leadership);
-            if (error is not null && error != loggedError && !leadership.IsCancellationRequested) LogFailed(logger, error);
-            loggedError = error;
+            if (error is null) failureLog.Reset();
+            else if (!leadership.IsCancellationRequested && failureLog.ShouldLog(error)) LogFailed(logger, error);
             await WaitForChangeAsync(index, watches, error is null ? s_idleWait : s_retryInterval, leadership);
         }
         while (await server.Time.SleepAsync(s_interval, leadership));

@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Grpc.Wire;
 using Consul.Fast.Daemon.Server.Peering.Core;
+using Consul.Fast.Net;
 using Consul.Fast.Net.Http2;
 using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Commands;
@@ -28,18 +29,18 @@ internal sealed class PeerStreamDriver(
     private static readonly TimeSpan s_refreshInterval = TimeSpan.FromMinutes(1);
 
     private static readonly TimeSpan s_stableAfter = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan s_logInterval = TimeSpan.FromSeconds(10), s_timerResolution = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan s_timerResolution = TimeSpan.FromMilliseconds(1);
 
     private readonly PeerSession _session = new(options, input, context.Now);
     private readonly StreamSignal _signal = new();
     private readonly TimeSpan _startedAt = context.Now;
     private readonly DateTimeOffset _startTime = context.Time.GetUtcNow();
+    private readonly LogThrottle _problemLog = LogThrottle.OncePer(TimeSpan.FromSeconds(10), context.Time);
     private Task _write = Task.CompletedTask;
     private (ImportRound Round, Task<string?> Result)? _import;
     private volatile bool _hasStateChanged;
     private volatile bool _isDisplaced;
     private long _observeTicks;
-    private TimeSpan _nextLogAt;
 
     /// <summary>Returns the status with which the peer has ended the stream.</summary>
     public required Func<GrpcStatus> DescribeEnd { get; init; }
@@ -203,11 +204,8 @@ internal sealed class PeerStreamDriver(
         PeerImporter importer = _session.Importer;
         IReadOnlyList<string> problems = [.. importer.Problems.All, .. _session.ExportProblems];
         if (importer.Failure is { } failure) problems = ["failed to write imported resources, retrying: " + failure, .. problems];
-        if (context.Now >= _nextLogAt && problems.Count > 0 && problems.Except(before.ResourceErrors).FirstOrDefault() is { } problem)
-        {
+        if (problems.Count > 0 && problems.Except(before.ResourceErrors).FirstOrDefault() is { } problem && _problemLog.ShouldLog())
             PeerStreamLog.ResourceFailed(context.Logger, Peer, problem);
-            _nextLogAt = context.Now + s_logInterval;
-        }
 
         link.Report = before with
         {

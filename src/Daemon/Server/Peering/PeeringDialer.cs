@@ -1,6 +1,7 @@
 using Consul.Fast.Daemon.Grpc.Wire;
 using Consul.Fast.Daemon.Server.Peering.Core;
 using Consul.Fast.Daemon.Server.Peering.Wire;
+using Consul.Fast.Net;
 using Consul.Fast.Net.Tls;
 using Consul.Fast.Storage.Records;
 
@@ -13,8 +14,8 @@ internal sealed class PeeringDialer(PeerContext context, PeeringLink link, strin
     private static readonly TimeSpan s_firstDelay = TimeSpan.FromMilliseconds(250);
 
     private readonly RedialPlan _plan = new();
+    private readonly LogThrottle _failureLog = LogThrottle.OnChange(context.Time);
     private Failure? _worst;
-    private string? _loggedError;
 
     public string Secret => secret;
 
@@ -54,7 +55,7 @@ internal sealed class PeeringDialer(PeerContext context, PeeringLink link, strin
             Closed = CloseAsync(call, driver.IsFlushed && end?.Reason is PeerEndReason.Deleted or PeerEndReason.Terminated, leadership);
         }
 
-        if (driver.HasConnected) _loggedError = null;
+        if (driver.HasConnected) _failureLog.Reset();
         if (end.Reason != PeerEndReason.Failed) return;
         GrpcStatus status = end.Status.Code == GrpcCode.Ok ? new(GrpcCode.Unavailable, "the peer has ended the stream") : end.Status;
         DialOutcome outcome = driver.IsStable ? DialOutcome.Worked
@@ -88,7 +89,7 @@ internal sealed class PeeringDialer(PeerContext context, PeeringLink link, strin
     private void Report(ClusterPeering peering, Failure failure)
     {
         link.ReportFailure(failure.Error, failure.Obstacle);
-        if (failure.Error != _loggedError) PeerStreamLog.Failed(context.Logger, peering.Name, _loggedError = failure.Error);
+        if (_failureLog.ShouldLog(failure.Error)) PeerStreamLog.Failed(context.Logger, peering.Name, failure.Error);
     }
 
     private sealed record Failure(DialOutcome Outcome, string Error, PeeringObstacle Obstacle);

@@ -3,6 +3,7 @@ using Consul.Fast.Daemon.Files;
 using Consul.Fast.Daemon.Pki;
 using Consul.Fast.Daemon.Pki.Agents;
 using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Net;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Net.Tasks;
 using Microsoft.Extensions.Logging;
@@ -19,12 +20,10 @@ internal sealed class RenewalLoop(CredentialStore store, ICertificateSource sour
     private const string FailureCounter = "agent.tls.renewal.failures";
 
     private static readonly BackoffPolicy s_backoff = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30), Jitter: 0.25);
-    private static readonly TimeSpan s_logInterval = TimeSpan.FromHours(1);
-
     private static readonly TimeSpan s_minInterval = TimeSpan.FromSeconds(1);
 
     private readonly BackgroundTask _task = new("automatic certificate renewal", time, logger);
-    private (string Error, long Timestamp)? _logged;
+    private readonly LogThrottle _failureLog = LogThrottle.OncePer(TimeSpan.FromHours(1), time);
     private int _failures;
 
     /// <summary>Returns when the agent should have replaced a certificate, or null if it is not the one that renews itself.</summary>
@@ -38,14 +37,14 @@ internal sealed class RenewalLoop(CredentialStore store, ICertificateSource sour
         {
             await FollowHistoryAsync(cancellation);
             if (!store.Current.IsFromNewestCa || GetTimeUntilDue() <= TimeSpan.Zero) await RenewAsync(cancellation);
-            (_failures, _logged) = (0, null);
+            _failures = 0;
+            _failureLog.Reset();
         }
         catch (CertificateException ex)
         {
             _failures++;
             metrics.IncrCounter(FailureCounter);
-            if (_logged is var (error, timestamp) && error == ex.Message && time.GetElapsedTime(timestamp) < s_logInterval) return;
-            _logged = (ex.Message, time.GetTimestamp());
+            if (!_failureLog.ShouldLog(ex.Message)) return;
             RenewalLog.NotRenewed(logger, ex.Message, store.Current.Certificate.NotAfter.ToUniversalTime());
         }
     }
@@ -73,18 +72,18 @@ internal sealed class RenewalLoop(CredentialStore store, ICertificateSource sour
 
     private async Task PollFilesAsync(CancellationToken stopping)
     {
-        string? reported = null;
+        var rejectionLog = LogThrottle.OnChange(time);
         while (true)
         {
             await Task.Delay(CertificateWatch.Interval, time, stopping);
             try
             {
                 await ConfigFileQueue.Shared.RunAsync(store.Poll);
-                reported = null;
+                rejectionLog.Reset();
             }
             catch (CertificateException ex)
             {
-                if (ex.Message != reported) RenewalLog.FilesRejected(logger, reported = ex.Message);
+                if (rejectionLog.ShouldLog(ex.Message)) RenewalLog.FilesRejected(logger, ex.Message);
             }
         }
     }
