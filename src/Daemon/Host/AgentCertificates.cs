@@ -27,7 +27,7 @@ internal sealed class AgentCertificates : IAsyncDisposable
         (_context, _pools, _logger) = (context, pools, context.Logging.CreateLogger("agent.auto_renew"));
         AgentConfig config = context.Config;
         Store = config.AutoRenew is null ? null : new CredentialStore(config, _logger);
-        Tls = AgentTls.Load(Redirect(config), context.Logging.CreateLogger("agent.tlsutil"));
+        Tls = AgentTls.Load(Redirect(config), context.Logging.CreateLogger("agent.tlsutil"), context.Time);
         if (Store is null) return;
         ICertificateSource source = config.Server.Enabled
             ? new LocalCertificateSource(Store, context.Time)

@@ -27,10 +27,12 @@ internal sealed class PeerVerifier(TlsMaterial material, bool demanded, string? 
     public bool IsOwnServer { get; private set; }
 
     /// <summary>Returns a chain policy that trusts only the configured CAs and requires the key usage of the peer's role.</summary>
-    public X509ChainPolicy Policy(bool peerIsServer)
+    /// <param name="now">The time at which the peer's certificates must be valid.</param>
+    public X509ChainPolicy Policy(bool peerIsServer, DateTimeOffset now)
     {
         X509ChainPolicy policy = ChainPolicies.Create(material.CaCertificates);
         policy.ApplicationPolicy.Add(new Oid(peerIsServer ? ServerAuthentication : ClientAuthentication));
+        policy.VerificationTime = now.UtcDateTime;
         return policy;
     }
 

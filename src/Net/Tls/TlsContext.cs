@@ -18,12 +18,14 @@ public sealed class TlsContext
     private static readonly List<SslApplicationProtocol> s_web = [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11];
 
     private readonly ILogger _logger;
+    private readonly TimeProvider _time;
     private volatile TlsMaterial _material;
 
-    private TlsContext(TlsMaterial material, ILogger logger)
+    private TlsContext(TlsMaterial material, ILogger logger, TimeProvider time)
     {
         _material = material;
         _logger = logger;
+        _time = time;
         Report(material);
     }
 
@@ -76,10 +78,12 @@ public sealed class TlsContext
     }
 
     /// <summary>Loads the certificates. Returns null with an error if the files or settings are invalid.</summary>
-    public static TlsContext? TryLoad(TlsSettings settings, ILogger logger, out string? error)
+    /// <param name="time">The clock by which the certificates of peers must be valid; null for the system clock.</param>
+    public static TlsContext? TryLoad(TlsSettings settings, ILogger logger, out string? error, TimeProvider? time = null)
     {
         ArgumentNullException.ThrowIfNull(settings);
-        return TlsMaterial.TryLoad(settings, out TlsMaterial? material, out error) ? new TlsContext(material!, logger) : null;
+        return TlsMaterial.TryLoad(settings, out TlsMaterial? material, out error)
+            ? new TlsContext(material!, logger, time ?? TimeProvider.System) : null;
     }
 
     /// <summary>Reloads the files. If they are unusable, returns false with an error and keeps the previous certificates.</summary>
@@ -157,7 +161,7 @@ public sealed class TlsContext
             // An empty host sends no SNI.
             TargetHost = name ?? "",
             ClientCertificateContext = material.Certificate,
-            CertificateChainPolicy = verifier.Policy(peerIsServer: true),
+            CertificateChainPolicy = verifier.Policy(peerIsServer: true, _time.GetUtcNow()),
             EnabledSslProtocols = material.Protocols,
             CipherSuitesPolicy = material.Ciphers,
             EncryptionPolicy = material.Encryption,
@@ -174,13 +178,11 @@ public sealed class TlsContext
     {
         TlsMaterial material = _material;
         var verifier = new PeerVerifier(material, demanded: true, name);
-        X509ChainPolicy policy = verifier.Policy(peerIsServer: true);
-        policy.VerificationTime = now.UtcDateTime;
         return new TlsHandshake(verifier, new SslClientAuthenticationOptions
         {
             TargetHost = name,
             ApplicationProtocols = [SslApplicationProtocol.Http2],
-            CertificateChainPolicy = policy,
+            CertificateChainPolicy = verifier.Policy(peerIsServer: true, now),
             EnabledSslProtocols = material.Protocols,
             CipherSuitesPolicy = material.Ciphers,
             EncryptionPolicy = material.Encryption,
@@ -219,7 +221,7 @@ public sealed class TlsContext
         {
             ServerCertificateContext = material.Certificate,
             ClientCertificateRequired = demanded,
-            CertificateChainPolicy = verifier.Policy(peerIsServer: false),
+            CertificateChainPolicy = verifier.Policy(peerIsServer: false, _time.GetUtcNow()),
             EnabledSslProtocols = material.Protocols,
             CipherSuitesPolicy = material.Ciphers,
             EncryptionPolicy = material.Encryption,

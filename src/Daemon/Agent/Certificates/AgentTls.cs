@@ -34,14 +34,16 @@ internal sealed partial class AgentTls
     /// <summary>The context for the gRPC port that uses TLS; null if there is none, or if it stays closed.</summary>
     public TlsContext? Grpc { get; }
 
+    /// <param name="time">The clock by which the certificates of peers must be valid; null for the system clock.</param>
     /// <exception cref="ConfigException">The files or settings cannot be used; the message has the cause.</exception>
-    public static AgentTls Load(AgentConfig config, ILogger logger)
+    public static AgentTls Load(AgentConfig config, ILogger logger, TimeProvider? time = null)
     {
-        TlsContext cluster = TlsContext.TryLoad(ClusterSettings(config), logger, out string? error) ?? throw new ConfigException(error!);
+        TlsContext cluster = TlsContext.TryLoad(ClusterSettings(config), logger, out string? error, time)
+            ?? throw new ConfigException(error!);
         // Without an HTTPS port, the settings are validated but not logged.
         ILogger httpsLogger = config.HasHttpsPort ? logger : NullLogger.Instance;
-        TlsContext https = TlsContext.TryLoad(HttpsSettings(config), httpsLogger, out error) ?? throw new ConfigException(error!);
-        return new AgentTls(cluster, https, LoadGrpc(config, logger));
+        TlsContext https = TlsContext.TryLoad(HttpsSettings(config), httpsLogger, out error, time) ?? throw new ConfigException(error!);
+        return new AgentTls(cluster, https, LoadGrpc(config, logger, time));
     }
 
     /// <summary>Reloads the settings and the files. On failure, keeps the old configuration and returns the error.</summary>
@@ -113,12 +115,12 @@ internal sealed partial class AgentTls
     }
 
     /// <summary>Unusable settings only keep the port closed. A port without a certificate is fine by default, and for peers.</summary>
-    private static TlsContext? LoadGrpc(AgentConfig config, ILogger logger)
+    private static TlsContext? LoadGrpc(AgentConfig config, ILogger logger, TimeProvider? time)
     {
         TlsSettings settings = GrpcSettings(config);
         bool hasTlsPort = config.Ports.GrpcTls > 0 && (config.Ports.GrpcTlsIsConfigured || settings.CertFile.Length > 0);
         if (!hasTlsPort && !config.EncryptsGrpcPort) return null;
-        TlsContext? context = TlsContext.TryLoad(settings, NullLogger.Instance, out string? error);
+        TlsContext? context = TlsContext.TryLoad(settings, NullLogger.Instance, out string? error, time);
         if (context is not null && (context.HasCertificate || settings.AwaitsCertificate)) return context;
         if (config.AcceptsPeers && settings.CertFile.Length == 0) return null;
         LogGrpcClosed(
