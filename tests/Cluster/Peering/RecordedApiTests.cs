@@ -63,6 +63,8 @@ public sealed partial class RecordedApiTests
         {
             if (step.Cluster != "east") return;
             if (step.Note == "with imports and exports") await east.ExportAsync("native", "remote", "web");
+            // Until the dialer has noticed its new secret, the previous stream would satisfy the reads.
+            if (step.Note == "after the new token") await cluster.Delay(TimeSpan.FromSeconds(1));
             if (step.Note == "the connection was cut") cluster.Network.Partition(east.Agent);
             if (step.Note != "after both CAs were rotated") return;
             cluster.Network.Heal();
