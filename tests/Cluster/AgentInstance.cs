@@ -1,6 +1,7 @@
 using System.Net;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Host;
+using Consul.Fast.Daemon.Server;
 using Consul.Fast.Daemon.Telemetry.Logging;
 using Consul.Fast.Daemon.Telemetry.Metrics;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -35,6 +36,8 @@ internal sealed class AgentInstance : IAsyncDisposable
     public MemoryHost Host { get; }
 
     public IEnumerable<string> RoutePatterns => _process.Routes.Routes.Select(static route => route.Pattern);
+
+    public ServerNode? Server => _process.Server;
 
     public async Task StartAsync()
     {

@@ -4,6 +4,7 @@ using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Daemon.Config.Sources;
 using Consul.Fast.Daemon.Host;
+using Consul.Fast.Daemon.Server;
 using Consul.Fast.Daemon.Telemetry.Logging;
 using Microsoft.Extensions.Logging;
 
@@ -56,6 +57,9 @@ internal sealed class ClusterAgent : IAsyncDisposable
 
     /// <summary>The patterns in the running agent's HTTP route table.</summary>
     public IEnumerable<string> RoutePatterns => _instance!.RoutePatterns;
+
+    /// <summary>The running agent's server role.</summary>
+    public ServerNode Server => _instance!.Server!;
 
     /// <summary>The virtual duration of each sync of the Raft log, until the agent stops.</summary>
     public TimeSpan DiskDelay

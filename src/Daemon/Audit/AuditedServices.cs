@@ -19,24 +19,6 @@ internal sealed class AuditedServices(RpcServices services, AuditLog log, IToken
         return new RpcServices(audited, audited);
     }
 
-    /// <summary>Audits an auto-config request, which creates a token and a certificate without passing through the services.</summary>
-    public static async ValueTask<RpcResult<AutoConfigResponse>> ConfigureAsync(
-        AuditLog log, AutoConfigRequest request, Func<AutoConfigRequest, ValueTask<RpcResult<AutoConfigResponse>>> configure)
-    {
-        AuditEvent audited = CreateEvent("AutoConfig.InitialConfiguration");
-        audited.Add("enroll", "node", request.Node);
-        try
-        {
-            RpcResult<AutoConfigResponse> result = await configure(request);
-            audited.Outcome = AuditOutcome.Classify(result.Error);
-            return result;
-        }
-        finally
-        {
-            log.Record(audited);
-        }
-    }
-
     public Func<TRequest, ValueTask<RpcResult<TReply>>> Bind<TRequest, TReply>(ServiceMethod<TRequest, TReply> method)
     {
         Func<TRequest, ValueTask<RpcResult<TReply>>> call = request => services.CallAsync(method, request);

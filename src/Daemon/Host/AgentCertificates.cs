@@ -1,12 +1,11 @@
 using System.Security.Cryptography.X509Certificates;
-using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Agent.Certificates;
 using Consul.Fast.Daemon.Agent.Certificates.Renewal;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Files;
 using Consul.Fast.Daemon.Pki;
 using Consul.Fast.Daemon.Pools;
-using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Net.Timers;
 using Microsoft.Extensions.Logging;
 
@@ -43,12 +42,10 @@ internal sealed class AgentCertificates : IAsyncDisposable
     /// <inheritdoc cref="CredentialStore.Redirect"/>
     public AgentConfig Redirect(AgentConfig config) => Store?.Redirect(config) ?? config;
 
-    /// <summary>Creates the RPC handlers through which a server renews client certificates.</summary>
-    public RpcMethod[] CreateMethods(Func<ITokenResolver> tokens)
+    /// <summary>Adds the RPC handlers through which a server renews client certificates, if <c>auto_renew</c> is enabled.</summary>
+    public void AddRenewalMethods(MethodTable methods)
     {
-        if (Store is null) return [];
-        var service = new ClientCertificateService(Store, _pools.Lan, tokens, _context.Time, _logger);
-        return RenewalMethods.Create(service.GetHistory, service.RenewAsync);
+        if (Store is not null) new ClientCertificateService(Store, _pools.Lan, _context.Time, _logger).AddTo(methods);
     }
 
     /// <summary>Must precede the start of the gossip pools, so that the agent joins with its certificate tags.</summary>

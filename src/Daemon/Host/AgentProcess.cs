@@ -95,7 +95,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         _local = new LocalAgentHost(
             config, config.Node.Id, _tokens, callers, services, _tls.Cluster, () => _pools.Lan.Members.Count, _timers, context.Metrics,
             context.Logging);
-        var server = _role as ServerNode;
+        ServerNode? server = Server;
         _xds = new AgentXds(context, _caches, _local.Agent, _tokens, server?.Dataplanes.Catalog);
         _poolMetrics = new PoolMetrics(context.Metrics, context.Time);
         ListenToPools();
@@ -132,6 +132,9 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
     public IMembership Lan => _pools.Lan;
 
     public IMembership? Wan => _pools.Wan;
+
+    /// <summary>Null on a client agent.</summary>
+    public ServerNode? Server => _role as ServerNode;
 
     OpenGrpcPorts IAgentControl.GrpcPorts => _grpc.Open;
 
@@ -265,10 +268,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
     {
         var dependencies = new ServerDependencies(
             _config, _pools.Lan, _pools.Wan, () => _tokens.AgentMaster, _pools.Cluster, _tls.Cluster, () => _tokens.Replication, _timers,
-            _context.Time, _context.Metrics, _context.Logging, _context.Network, _context.WrapLog)
-        {
-            RenewalMethods = _certificates.CreateMethods(() => _role.Tokens),
-        };
+            _context.Time, _context.Metrics, _context.Logging, _context.Network, _context.WrapLog, _certificates.AddRenewalMethods);
         var server = new ServerNode(dependencies, _audit);
         server.LeaveWhenExcluded(LeaveAsync);
         return server;

@@ -20,14 +20,11 @@ namespace Consul.Fast.Daemon.Server;
 /// <param name="Wan">The WAN pool, or null if there is none.</param>
 /// <param name="MasterToken">Returns the agent master token; empty if unset.</param>
 /// <param name="ReplicationToken">Returns the token for replicating from the primary datacenter; empty if unset.</param>
+/// <param name="AddRenewalMethods">Adds the handlers that renew client certificates.</param>
 internal sealed record ServerDependencies(
     AgentConfig Config, LocalPool Lan, IGossipPool? Wan, Func<string> MasterToken, ClusterIdentity Cluster, TlsContext Tls,
     Func<string> ReplicationToken, TimerWheel Timers, TimeProvider Time, IMetrics Metrics, ILoggerFactory Loggers, INetwork Network,
-    Func<ILogStore, ILogStore>? WrapLog)
-{
-    /// <summary>The handlers that renew client certificates; empty without <c>auto_renew</c>.</summary>
-    public IReadOnlyList<RpcMethod> RenewalMethods { get; init; } = [];
-}
+    Func<ILogStore, ILogStore>? WrapLog, Action<MethodTable> AddRenewalMethods);
 
 /// <summary>The immutable context that a server's services and leader routines are built from. It is complete before any of them.</summary>
 internal sealed class ServerContext(

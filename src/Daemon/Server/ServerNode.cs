@@ -114,8 +114,8 @@ internal sealed class ServerNode : IAgentRole
         Dataplanes = ServerDataplanes.Create(rpc, methods, routed);
         Overload = OverloadGuard.Create(config, server.Tokens, time, metrics, loggers);
         RpcRegistry registry = methods.OnWire(routed.Others, time, Sampler, Overload);
-        _port = new RpcPort(
-            config, registry, routed.Others, autoConfig, agent.RenewalMethods, raft, grpc, tls, timers, metrics, loggers, audit);
+        RpcRegistry insecure = InsecureServices.CreateRegistry(server, routed.Others, autoConfig, audit);
+        _port = new RpcPort(config, registry, insecure, routed.Others.Snapshots, raft, grpc, tls, timers, metrics, loggers);
         _gauges = new ServerGauges(server, leadership.Sessions, lan, raft.Storage.Log, metrics);
         _diskGauges = new DiskGauges(config.Node.DevMode ? "" : config.Node.DataDir, metrics, time);
         _lastSeen = new LastSeenFile(config, time, server.Logger);
@@ -136,6 +136,9 @@ internal sealed class ServerNode : IAgentRole
     public TimeProvider Time => _server.Time;
 
     public ITokenResolver Tokens => _server.Tokens;
+
+    /// <summary>The RPC handlers for agents with a certificate, and for those without one.</summary>
+    public (RpcRegistry Secure, RpcRegistry Insecure) Registries => (_port.Methods, _port.InsecureMethods);
 
     public IReadOnlyList<string> Datacenters => _server.Datacenters;
 

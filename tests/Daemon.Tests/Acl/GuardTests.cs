@@ -39,7 +39,11 @@ public sealed class GuardTests(ITestOutputHelper output)
         Assert.True(declared.Length >= server.Local.Methods.Count);
         Assert.All(declared, static method => Assert.True(method.Permission is { IsDeclared: true, Permissions.Length: > 0 }, method.Name));
         // Only these methods have a token or another credential of their own, which may replace the caller's.
-        string[] ownToken = ["PreparedQuery.Execute", "PreparedQuery.ExecuteRemote", "PeerStream.ExchangeSecret", "PeerStream.SignServer"];
+        string[] ownToken =
+        [
+            "PreparedQuery.Execute", "PreparedQuery.ExecuteRemote", "PeerStream.ExchangeSecret", "PeerStream.SignServer",
+            "AutoConfig.InitialConfiguration", "AutoEncrypt.Sign",
+        ];
         Assert.All(
             declared.Where(method => method.Permission.IsOpen && !ownToken.Contains(method.Name)),
             static method => Assert.Equal((method.Name, "none"), (method.Name, method.Permission.Permissions)));

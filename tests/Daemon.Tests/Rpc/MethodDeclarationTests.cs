@@ -45,6 +45,10 @@ public sealed class MethodDeclarationTests
         ACL.TokenList Read rate:Read
         ACL.TokenRead Read rate:Read
         ACL.TokenSet Leader rate:Write write audited
+        AutoConfig.InitialConfiguration Anywhere rate:Exempt audited
+        AutoEncrypt.Sign Anywhere rate:Exempt audited
+        AutoRenew.History Anywhere rate:Exempt
+        AutoRenew.Renew Anywhere rate:Exempt audited
         Catalog.Deregister Leader rate:Write write audited queues
         Catalog.GatewayServices Read rate:Read queues
         Catalog.ListDatacenters Anywhere rate:Read

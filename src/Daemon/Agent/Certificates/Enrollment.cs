@@ -114,14 +114,13 @@ internal abstract class Enrollment(
 
     /// <summary>Sends an RPC to one server. On failure, logs the error and returns null.</summary>
     protected async Task<TReply?> CallAsync<TRequest, TReply>(
-        RpcPool pool, IPEndPoint server, RpcMethodCall<TRequest, RpcResult<TReply>> method, TRequest request,
-        CancellationToken cancellation)
+        RpcPool pool, IPEndPoint server, InsecureMethod<TRequest, TReply> method, TRequest request, CancellationToken cancellation)
         where TReply : class
     {
         var address = new RpcServerAddress(Config.Node.Datacenter, "", server, ProtocolVersion: 2);
-        RpcResponse<RpcResult<TReply>> response = await InsecureMethods.CallAsync(pool, address, method, request, time, cancellation);
+        RpcResult<TReply> response = await InsecureMethods.CallAsync(pool, address, method, request, time, cancellation);
         cancellation.ThrowIfCancellationRequested();
-        if (response.Error is null) return response.Value.Value;
+        if (response.Error is null) return response.Value;
         CertificateLog.NotSigned(logger, method.Name, server, response.Error);
         return null;
     }

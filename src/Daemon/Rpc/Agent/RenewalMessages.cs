@@ -1,3 +1,4 @@
+using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc.Messages;
@@ -12,4 +13,7 @@ public sealed record CaHistoryRequest(int Version);
 /// <param name="NewKey">A DER-encoded SubjectPublicKeyInfo.</param>
 /// <param name="Proof">The current key's signature of the new key.</param>
 [ConsulStruct]
-public sealed record RenewalRequest(string Node, string Token, string Certificate, byte[] NewKey, byte[] Proof);
+public sealed record RenewalRequest(string Node, string Token, string Certificate, byte[] NewKey, byte[] Proof) : IDatacenterRequest
+{
+    string IDatacenterRequest.Datacenter => "";
+}

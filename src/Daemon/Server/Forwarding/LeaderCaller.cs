@@ -59,7 +59,7 @@ internal sealed class LeaderCaller(LeaderRoute route, RpcPool pool, TimeSpan hol
     /// Handles or forwards a write from an agent without a certificate. Servers accept such writes only on insecure RPC connections.
     /// </summary>
     public async ValueTask<RpcResult<TReply>> CallInsecureAsync<TRequest, TReply>(
-        RpcMethodCall<TRequest, RpcResult<TReply>> method, TRequest request, Func<TRequest, ValueTask<RpcResult<TReply>>> handler)
+        InsecureMethod<TRequest, TReply> method, TRequest request, Func<TRequest, ValueTask<RpcResult<TReply>>> handler)
     {
         var held = new HoldTimer(hold, time);
         RouteStep step;
@@ -70,8 +70,7 @@ internal sealed class LeaderCaller(LeaderRoute route, RpcPool pool, TimeSpan hol
 
         if (step.Leader is not { } leader) return await handler(request);
         // No retry here: these agents retry their RPCs themselves.
-        RpcResponse<RpcResult<TReply>> response = await InsecureMethods.CallAsync(pool, leader, method, request, time, stopping);
-        return response.IsSuccess ? response.Value : RpcResult<TReply>.Fail(response.Error!);
+        return await InsecureMethods.CallAsync(pool, leader, method, request, time, stopping);
     }
 
     /// <summary>

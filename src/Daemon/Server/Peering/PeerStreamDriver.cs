@@ -206,7 +206,6 @@ internal sealed class PeerStreamDriver(
         if (importer.Failure is { } failure) problems = ["failed to write imported resources, retrying: " + failure, .. problems];
         if (problems.Count > 0 && problems.Except(before.ResourceErrors).FirstOrDefault() is { } problem && _problemLog.ShouldLog())
             PeerStreamLog.ResourceFailed(context.Logger, Peer, problem);
-
         link.Report = before with
         {
             IsConnected = true,

@@ -3,9 +3,6 @@ using Consul.Fast.Consensus.Transport;
 using Consul.Fast.Daemon.Audit;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Rpc;
-using Consul.Fast.Daemon.Rpc.Messages;
-using Consul.Fast.Daemon.Rpc.Methods;
-using Consul.Fast.Daemon.Server.Enrollment;
 using Consul.Fast.Daemon.Server.Grpc;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Net.Timers;
@@ -36,37 +33,30 @@ internal sealed class RpcPort : IProtocolHandlers, IAsyncDisposable
     private TcpAcceptor? _acceptor;
 
     /// <param name="methods">The RPC handlers.</param>
-    /// <param name="services">Serves snapshots, and RPCs from agents without a certificate.</param>
-    /// <param name="settings">Serves auto-config requests, or null if auto-config is disabled.</param>
-    /// <param name="renewal">Further RPCs for agents without a valid certificate.</param>
+    /// <param name="insecure">The RPC handlers for agents without a valid certificate.</param>
     /// <param name="raft">Handles Raft connections, and knows the addresses of the other servers.</param>
     /// <param name="grpc">Handles gRPC connections from streaming subscribers.</param>
     public RpcPort(
         AgentConfig config,
         RpcRegistry methods,
-        RpcServices services,
-        AutoConfigService? settings,
-        IReadOnlyList<RpcMethod> renewal,
+        RpcRegistry insecure,
+        ISnapshots snapshots,
         ServerRaft raft,
         GrpcServer grpc,
         TlsContext tls,
         TimerWheel timers,
         IMetrics metrics,
-        ILoggerFactory loggers,
-        AuditLog? audit)
+        ILoggerFactory loggers)
     {
         _raft = raft.Transport;
         _grpc = grpc;
         _config = config;
         _metrics = metrics;
         _logger = loggers.CreateLogger("agent.server.rpc");
+        (Methods, InsecureMethods) = (methods, insecure);
         _server = new RpcServer(Track(methods), new RpcServerSettings(), timers, _logger, metrics);
-        string rejection = config.Connect.Enabled ? InsecureMethods.NotAllowed : PrimaryRouting.MeshDisabled;
-        RpcRegistry insecure = InsecureMethods.Create(
-            services, tls, config.AutoEncrypt.AllowTls ? null : rejection, settings is null ? null : ConfigureAsync);
-        foreach (RpcMethod method in renewal) insecure.Add(method);
         _insecure = new RpcServer(Track(insecure), new RpcServerSettings(), timers, _logger, metrics);
-        _snapshots = new SnapshotExchange(services.Snapshots, timers.Time);
+        _snapshots = new SnapshotExchange(snapshots, timers.Time);
         _limiter = new ConnectionLimiter(config.Limits.RpcMaxConnectionsPerClient);
         _switch = new ProtocolSwitch(this, tls, timers, _logger)
         {
@@ -74,11 +64,12 @@ internal sealed class RpcPort : IProtocolHandlers, IAsyncDisposable
             IsServerAddress = raft.Peers.IsMemberAddress,
         };
 
-        RpcRegistry Track(RpcRegistry registry) => audit is null ? registry : AuditOrigin.Track(registry);
-
-        ValueTask<RpcResult<AutoConfigResponse>> ConfigureAsync(AutoConfigRequest request) =>
-            audit is null ? settings!.ConfigureAsync(request) : AuditedServices.ConfigureAsync(audit, request, settings!.ConfigureAsync);
+        RpcRegistry Track(RpcRegistry registry) => config.Audit is null ? registry : AuditOrigin.Track(registry);
     }
+
+    public RpcRegistry Methods { get; }
+
+    public RpcRegistry InsecureMethods { get; }
 
     /// <summary>Starts accepting connections. Returns the bound port, which the OS picks if the configured port is 0.</summary>
     /// <exception cref="IOException">The address cannot be bound.</exception>

@@ -5,7 +5,9 @@ using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Pki;
 using Consul.Fast.Daemon.Pki.Agents;
 using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Gossip.Membership;
 using Microsoft.Extensions.Logging;
 
@@ -15,20 +17,18 @@ namespace Consul.Fast.Daemon.Agent.Certificates.Renewal;
 /// Renews client certificates on a server. A client needs both its current key and <c>node:write</c> on its node, so deleting its token
 /// ends its renewals. Thread safe.
 /// </summary>
-internal sealed class ClientCertificateService(
-    CredentialStore store, IMembership lan, Func<ITokenResolver> tokens, TimeProvider time, ILogger logger)
+internal sealed class ClientCertificateService(CredentialStore store, IMembership lan, TimeProvider time, ILogger logger)
 {
     private const int MaxChainLength = 32 * 1024;
 
-    public string GetHistory() => store.Current.History!.ToPem();
+    public void AddTo(MethodTable methods) => methods
+        .Serve(RenewalMethods.History, _ => new(RpcResult<string>.Ok(store.Current.History!.ToPem())))
+        .Serve(RenewalMethods.Renew, (request, caller) => new(Renew(request, caller)));
 
-    public async ValueTask<RpcResult<string>> RenewAsync(RenewalRequest request)
+    private RpcResult<string> Renew(RenewalRequest request, ResolvedToken caller)
     {
-        ResolvedToken caller = await tokens().ResolveAsync(request.Token);
-        if (caller.Error is { } error) return RpcResult<string>.Fail(error);
         // With down_policy = "allow", a deleted token would pass while the primary datacenter is unreachable.
-        if (caller.IsFromDownPolicy || !caller.Authorizer.MayWrite(AccessResource.Node, request.Node))
-            return RpcResult<string>.Fail($"{AccessErrors.PermissionDenied}: the agent token needs node:write on its node");
+        if (caller.IsFromDownPolicy) return RpcResult<string>.Fail(RenewalMethods.Denied);
         if (request.Certificate.Length > MaxChainLength) return RpcResult<string>.Fail("the current certificate is too large");
         try
         {

@@ -82,7 +82,7 @@ internal sealed class RemoteCertificateSource(
 
     /// <summary>Tries each server once, until one sends a reply that <paramref name="read"/> accepts.</summary>
     private async Task<T> CallAsync<TRequest, T>(
-        ServerTags[] servers, TlsContext context, RpcMethodCall<TRequest, string> method, TRequest request, Func<string, T> read,
+        ServerTags[] servers, TlsContext context, InsecureMethod<TRequest, string> method, TRequest request, Func<string, T> read,
         CancellationToken cancellation)
     {
         var dialer = new RpcDialer(ServerDialers.Create(config, context, network));
@@ -90,8 +90,7 @@ internal sealed class RemoteCertificateSource(
         SortedSet<string> errors = new(StringComparer.Ordinal);
         foreach (ServerTags server in servers)
         {
-            RpcResponse<string> reply =
-                await InsecureMethods.CallAsync(pool, server.RpcAddress, method, request, timers.Time, cancellation);
+            RpcResult<string> reply = await InsecureMethods.CallAsync(pool, server.RpcAddress, method, request, timers.Time, cancellation);
             cancellation.ThrowIfCancellationRequested();
             try
             {
