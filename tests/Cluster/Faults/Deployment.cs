@@ -1,16 +1,15 @@
 using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
+using Consul.Fast.Cluster.Tests.Certificates;
 using Consul.Fast.Cluster.Tests.Faults.Mesh;
-using Consul.Fast.Net.Tests.Tls;
 
 namespace Consul.Fast.Cluster.Tests.Faults;
 
 /// <summary>
-/// The agents of a fault run, with ACLs, TLS and gossip encryption: three voters, a read replica and two clients in the primary datacenter,
-/// which has a service mesh, and one server in a secondary datacenter that replicates keys. Three more servers form
+/// The agents of a fault run, with ACLs, self-renewing certificates and gossip encryption: three voters, a read replica and two clients in
+/// the primary datacenter, which has a service mesh, and one server in a secondary datacenter that replicates keys. Three more servers form
 /// a separate cluster, the partner in peerings.
 /// </summary>
-internal sealed class Deployment
+internal sealed class Deployment : IDisposable
 {
     public const string ManagementToken = "11111111-1111-1111-1111-111111111111";
     public const string ReplicatedPrefix = "replicated/";
@@ -31,8 +30,12 @@ internal sealed class Deployment
         Partners = [.. Enumerable.Range(1, 3).Select(i => cluster.Add($"partner-{i}", "-server", "-bootstrap-expect=3"))];
         Servers = [.. Voters, Replica];
         Agents = [.. Servers, .. Clients, Secondary];
-        Configure(Agents);
-        Configure(Partners);
+        AbsentClient = cluster.Add("absent");
+        Ca = new OperatorCa(cluster, "admin");
+        Configure([.. Agents, AbsentClient], Ca);
+        foreach (ClusterAgent server in Servers.Append(Secondary)) server.Flags.Add("""-hcl=auto_renew { lifetime = "2m" }""");
+        using var partnerCa = new OperatorCa(cluster, "partner-admin");
+        Configure(Partners, partnerCa);
     }
 
     public VirtualCluster Cluster { get; }
@@ -48,6 +51,12 @@ internal sealed class Deployment
 
     public ClusterAgent[] Clients { get; }
 
+    /// <summary>A client agent that is down until the last round. It is not one of <see cref="Agents"/>.</summary>
+    public ClusterAgent AbsentClient { get; }
+
+    /// <summary>The CA of both datacenters' agents.</summary>
+    public OperatorCa Ca { get; }
+
     public ClusterAgent Secondary { get; }
 
     /// <summary>The agents of both datacenters.</summary>
@@ -59,27 +68,26 @@ internal sealed class Deployment
     /// <summary>The state level that the operator has chosen.</summary>
     public int Level { get; set; }
 
-    public Task StartAsync() => Task.WhenAll(Agents.Select(agent => agent.StartAsync()).Append(Vault.StartAsync()));
-
-    /// <summary>Gives the agents of one cluster their own CA and gossip key.</summary>
-    private void Configure(ClusterAgent[] agents)
+    /// <summary>Starts the agents. <see cref="AbsentClient"/> runs only until it has a short-lived certificate.</summary>
+    public async Task StartAsync()
     {
-        using var ca = new TestCa();
-        string caFile = WriteFile($"{agents[0].Name}-ca.pem", ca.Pem);
+        await Task.WhenAll(Agents.Append(AbsentClient).Select(agent => agent.StartAsync()).Append(Vault.StartAsync()));
+        await Cluster.UntilLoggedAsync(AbsentClient, "renewed the agent's certificate");
+        await AbsentClient.KillAsync();
+    }
+
+    public void Dispose() => Ca.Dispose();
+
+    /// <summary>Gives the agents of one cluster their certificates and their own gossip key.</summary>
+    private void Configure(ClusterAgent[] agents, OperatorCa ca)
+    {
         string gossipKey = Convert.ToBase64String(RandomNumberGenerator.GetBytes(32));
         foreach (ClusterAgent agent in agents)
         {
-            using X509Certificate2 certificate = Clients.Contains(agent) ? ca.Client() : ca.Server(agent == Secondary ? "dc2" : "dc1");
-            using ECDsa key = certificate.GetECDsaPrivateKey()!;
+            ca.Configure(agent, agent == Secondary ? "dc2" : "dc1");
             string config = $$"""
-                primary_datacenter     = "dc1"
-                encrypt                = "{{gossipKey}}"
-                ca_file                = "{{caFile}}"
-                cert_file              = "{{WriteFile($"{agent.Name}.pem", certificate.ExportCertificatePem())}}"
-                key_file               = "{{WriteFile($"{agent.Name}-key.pem", key.ExportPkcs8PrivateKeyPem())}}"
-                verify_incoming_rpc    = true
-                verify_outgoing        = true
-                verify_server_hostname = true
+                primary_datacenter = "dc1"
+                encrypt            = "{{gossipKey}}"
                 performance { raft_multiplier = 2 }
                 acl {
                   enabled        = true
@@ -112,7 +120,7 @@ internal sealed class Deployment
         }
 
         string join = $"retry_join = [{voters}]\nretry_interval = \"2s\"\npeering {{ enabled = true }}\n";
-        return Clients.Contains(agent) ? join : join + $$"""
+        return !agent.Flags.Contains("-server") ? join : join + $$"""
             acl { tokens { initial_management = "{{ManagementToken}}" } }
             autopilot { min_quorum = 3 }
             connect { enabled = true }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using Consul.Fast.Cluster.Tests.Faults.Mesh;
 using Consul.Fast.Cluster.Tests.Faults.Peering;
+using Consul.Fast.Cluster.Tests.Faults.Workloads;
 using Xunit.Abstractions;
 
 namespace Consul.Fast.Cluster.Tests.Faults;
@@ -32,7 +33,7 @@ public sealed class FaultRunTests(ITestOutputHelper output)
     {
         var random = new Random(seed);
         await using var vault = new FakeVault(cluster);
-        var deployment = new Deployment(cluster, vault);
+        using var deployment = new Deployment(cluster, vault);
         var history = new RunHistory(cluster.Time);
         try
         {
@@ -45,7 +46,7 @@ public sealed class FaultRunTests(ITestOutputHelper output)
             }
 
             using var last = new Round(deployment, history, number, FaultSchedule.CreateMeshFaults(), random.Next());
-            await last.RunAsync([.. FaultSchedule.CreateMeshWorkloads(last), new PeeringWorkload(last)]);
+            await last.RunAsync([.. FaultSchedule.CreateMeshWorkloads(last), new PeeringWorkload(last), new ReturningClientWorkload(last)]);
         }
         catch (Exception ex)
         {

@@ -28,6 +28,7 @@ internal static class FaultSchedule
             round.InitialLevel < 2 ? new StateLevelWorkload(round) : new TtlWorkload(round),
             mesh[turn % mesh.Length],
             .. round.InitialLevel < 3 ? [] : (Workload[])[new PeeringWorkload(round)],
+            .. round.HasMixedFaults ? (Workload[])[new CaRotationWorkload(round)] : [],
         ];
     }
 

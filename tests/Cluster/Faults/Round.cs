@@ -46,6 +46,8 @@ internal sealed class Round : IDisposable
     /// <summary>Whether acknowledged writes of this round may be lost.</summary>
     public bool DiscardsWrites => _faults.Any(fault => fault.DiscardsWrites);
 
+    public bool HasMixedFaults => _faults.Length > 1;
+
     /// <summary>Each write with a TTL advances the replicated TTL clock, which would hide a clock that otherwise stands still.</summary>
     public bool AreTtlWritesPaused { get; set; }
 

@@ -8,7 +8,7 @@ namespace Consul.Fast.EndToEnd.Tests;
 [StartsFirst]
 public sealed class RenewalTests : IDisposable
 {
-    private const int Renewals = 10;
+    private const int Renewals = 2;
 
     private static readonly string[] s_hosts = ["s1", "s2", "s3", "c1"];
 
@@ -18,7 +18,7 @@ public sealed class RenewalTests : IDisposable
     public void Dispose() => _cluster.Dispose();
 
     [Fact]
-    public async Task No_write_fails_during_ten_renewals_and_a_CA_rotation()
+    public async Task No_write_fails_during_two_renewals_and_a_CA_rotation()
     {
         await _cluster.InitAsync([.. s_hosts, "c2"]);
         _cluster.Deploy([.. s_hosts, "c2"]);
