@@ -37,6 +37,10 @@ internal static class ClusterWaits
         return leader!;
     }
 
+    public static Task UntilVotersAsync(this VirtualCluster cluster, ClusterAgent server, int count) => cluster.UntilAsync(
+        async () => (await server.GetRaftServersAsync()).Values.Count(static peer => peer.GetProperty("Voter").GetBoolean()) == count,
+        $"{count} voters");
+
     public static ClusterAgent[] RunningServers(this VirtualCluster cluster) =>
         [.. cluster.Agents.Where(static agent => agent.IsRunning && agent.Flags.Contains("-server"))];
 

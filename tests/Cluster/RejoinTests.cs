@@ -69,9 +69,7 @@ public sealed class RejoinTests
         ClusterAgent first = await StartAsync(cluster, "s1", "-server", "-bootstrap");
         for (int n = 2; n <= 3; n++) await StartAsync(cluster, $"s{n}", "-server", $"-retry-join={first.Address}");
         await cluster.AgreeOnLeaderAsync(3);
-        await cluster.UntilAsync(
-            async () => (await first.GetRaftServersAsync()).Values.Count(static peer => peer.GetProperty("Voter").GetBoolean()) == 3,
-            "three voters");
+        await cluster.UntilVotersAsync(first, 3);
         await cluster.PutAsync(first, "key", "value");
         string members = Path.Combine(first.DataDirectory, "serf", "local.snapshot");
         await cluster.UntilAsync(

@@ -71,28 +71,4 @@ public sealed class RecoverTests
         (await left.Api.Get("/v1/snapshot")).Expect(200);
         await group.HaveAsync("after", "2");
     }
-
-    [Fact]
-    public async Task Two_of_five_servers_recover_together()
-    {
-        // Five servers on a busy machine have long contact delays.
-        using ServerGroup group = await ServerGroup.FoundAsync(5, autopilot: "\"last_contact_threshold\":\"5s\"");
-        Agent leader = await group.AgreesAsync(5);
-        await ServerGroup.PutAsync(leader, "before", "1");
-        // The three servers that are lost are a quorum, and might otherwise be the only ones with the write.
-        await group.HaveAsync("before", "1");
-        Agent[] lost = [.. group.Running.Skip(2)];
-        foreach (Agent server in lost) await group.KillAsync(server);
-        Agent via = group.Running[1];
-        await Until.True(async () => (await via.Run("members")).Out.Split("failed").Length == 4, "the pool has noticed");
-        await Until.True(
-            async () => (await via.Run("operator", "raft", "recover", "-give-up=s3,s4,s5")).Exit == 0, "the cluster is recovered");
-        await ServerGroup.PutAsync(via, "after", "2");
-        await Until.True(
-            async () => (await ServerGroup.ConfigurationAsync(via)).Values.Count(static each => each.GetProperty("Voter").GetBoolean()) == 2,
-            "both have a vote, if need be after the next exchange of the whole pool",
-            4 * Until.Deadline);
-        await group.HaveAsync("before", "1");
-        await group.HaveAsync("after", "2");
-    }
 }

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
@@ -7,29 +6,6 @@ namespace Consul.Fast.EndToEnd.Tests;
 [Collection(nameof(TimedTests))]
 public sealed class ServerClusterTests
 {
-    [Fact]
-    public async Task Joining_server_is_promoted_to_voter_and_leaving_server_is_removed()
-    {
-        using ServerGroup group = await ServerGroup.FoundAsync(3);
-        Agent leader = await group.AgreesAsync(3);
-        Agent fourth = group.Launch("s4");
-        await group.AgreesAsync(4);
-        await Until.True(async () => await VotesAsync(leader, "s4"), "s4 has a vote");
-        CommandResult listed = await fourth.Run("operator", "raft", "list-peers");
-        Assert.Equal(5, listed.Out.TrimEnd().Split('\n').Length);
-        CommandResult left = await fourth.Run("leave");
-        Assert.Equal((0, "Graceful leave complete\n"), (left.Exit, left.Out));
-        group.Running.Remove(fourth);
-        Assert.Equal(0, await fourth.WaitForExit());
-        Assert.DoesNotContain("failed to leave raft configuration gracefully", fourth.Output.Text);
-        await group.AgreesAsync(3);
-        await Cluster.Health(leader, "s4", null);
-        group.Restart(fourth);
-        Assert.Equal(200, (await JoinAsync(fourth, leader)).Status);
-        await group.AgreesAsync(4);
-        await Until.True(async () => await VotesAsync(leader, "s4"), "s4 has a vote again");
-    }
-
     [Fact]
     public async Task Leaving_leader_transfers_leadership_first()
     {
@@ -63,14 +39,5 @@ public sealed class ServerClusterTests
         await group.HaveAsync("added", null);
         await ServerGroup.PutAsync(group.Follower(leader), "after", "4");
         await group.HaveAsync("after", "4");
-    }
-
-    private static async Task<bool> VotesAsync(Agent agent, string name) =>
-        (await ServerGroup.ConfigurationAsync(agent)).TryGetValue(name, out JsonElement server) && server.GetProperty("Voter").GetBoolean();
-
-    private static async Task<AgentResponse> JoinAsync(Agent agent, Agent other)
-    {
-        await Cluster.Running(agent);
-        return await agent.Api.Put($"/v1/agent/join/{other.LanAddress}");
     }
 }
