@@ -59,6 +59,7 @@ public sealed class StateLevelTests
     }
 
     [PeerFact(EarlierVersion.Name)]
+    [Trait("Suite", "Release")]
     public async Task Released_server_holds_the_level_back_and_cannot_return_after_the_raise()
     {
         string release = EarlierVersion.GetProgram("35de41bc");

@@ -16,11 +16,16 @@ public sealed class UpgradeTests
     private static readonly TimeSpan s_deadline = TimeSpan.FromSeconds(60);
 
     [PeerTheory(EarlierVersion.Name)]
+    [Trait("Suite", "Release")]
     [InlineData("f527340", 0)]
     [InlineData("35de41bc", 0)]
     [InlineData("f12deffd", 0)]
     [InlineData("f12deffd", 1)]
     [InlineData("f12deffd", 2)]
+    public Task Older_releases_upgrade_in_the_same_way(string release, int level) =>
+        Rolling_upgrade_loses_no_acknowledged_writes_and_can_be_rolled_back(release, level);
+
+    [PeerTheory(EarlierVersion.Name)]
     [InlineData("318918bd", 3)]
     public async Task Rolling_upgrade_loses_no_acknowledged_writes_and_can_be_rolled_back(string release, int level)
     {

@@ -13,6 +13,7 @@ public sealed class FaultRunTests(ITestOutputHelper output)
     private const int DefaultSeed = 1;
 
     [Fact]
+    [Trait("Suite", "Long")]
     public async Task Cluster_keeps_its_guarantees_under_random_faults()
     {
         int? minutes = ReadSetting("CONSUL_FAST_FAULT_MINUTES");

@@ -82,6 +82,7 @@ public class InstallTests
     }
 
     [Fact]
+    [Trait("Suite", "Long")]
     public async Task Heartbeats_are_acknowledged_and_no_election_starts_during_an_install()
     {
         // Long timeouts: the leader must last for seconds, even on a machine that stalls for longer than the usual lease.
@@ -107,6 +108,7 @@ public class InstallTests
     }
 
     [Fact]
+    [Trait("Suite", "Long")]
     public async Task An_install_from_a_lost_leader_is_superseded_by_the_next_leader()
     {
         await using MemoryCluster cluster = await MemoryCluster.StartAsync("a", "b", "c");

@@ -9,6 +9,7 @@ namespace Consul.Fast.Consensus.Tests.Node;
 public class MembershipTests
 {
     [Fact]
+    [Trait("Suite", "Long")]
     public async Task A_server_joins_as_non_voter_is_promoted_moves_and_leaves()
     {
         await using MemoryCluster cluster = new("a", "b", "c") { First = CoreFixture.Cluster("a", "b") };

@@ -73,6 +73,7 @@ public class TransferTests
     }
 
     [Fact]
+    [Trait("Suite", "Long")]
     public async Task A_partitioned_or_restarted_follower_causes_no_election()
     {
         await using MemoryCluster cluster = await MemoryCluster.StartAsync("a", "b", "c");
@@ -97,6 +98,7 @@ public class TransferTests
     }
 
     [Fact]
+    [Trait("Suite", "Long")]
     public async Task A_leader_that_dies_is_replaced_within_two_and_a_half_seconds()
     {
         await using MemoryCluster cluster = await MemoryCluster.StartAsync("a", "b", "c");

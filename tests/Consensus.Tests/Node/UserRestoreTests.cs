@@ -25,6 +25,7 @@ public class UserRestoreTests
     }
 
     [Theory]
+    [Trait("Suite", "Long")]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Losing_leadership_during_a_restore_rolls_it_back(bool whileStoring)
@@ -78,6 +79,7 @@ public class UserRestoreTests
     }
 
     [Fact]
+    [Trait("Suite", "Long")]
     public async Task A_restore_that_only_a_failed_leader_has_is_discarded_when_it_rejoins()
     {
         await using MemoryCluster cluster = await MemoryCluster.StartAsync("a", "b", "c");

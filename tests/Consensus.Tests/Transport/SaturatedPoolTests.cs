@@ -34,6 +34,7 @@ public sealed class SaturatedPoolTests
     });
 
     [Fact]
+    [Trait("Suite", "Long")]
     public Task The_followers_replace_a_lost_leader() => OwnProcess.RunAsync(static () => ReplaceLeaderAsync());
 
     [Fact]

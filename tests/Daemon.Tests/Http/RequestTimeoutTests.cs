@@ -58,6 +58,7 @@ public sealed class RequestTimeoutTests : IDisposable
     }
 
     [Theory]
+    [Trait("Suite", "Long")]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Idle_timeout_spares_a_blocking_query(bool isEncrypted)

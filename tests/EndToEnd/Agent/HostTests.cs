@@ -6,6 +6,7 @@ using Consul.Fast.Tests.Harness;
 namespace Consul.Fast.EndToEnd.Tests;
 
 /// <summary>Tests how the agent uses its host: threads, files, sockets and the environment of scripts.</summary>
+[Trait("Platform", "uses files")]
 public sealed class HostTests(SharedAgent shared) : IClassFixture<SharedAgent>
 {
     [Fact]

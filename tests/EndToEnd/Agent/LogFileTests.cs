@@ -3,6 +3,7 @@ using Consul.Fast.Tests.Harness;
 namespace Consul.Fast.EndToEnd.Tests;
 
 /// <summary>Tests log files across restarts and on a full disk.</summary>
+[Trait("Platform", "uses files")]
 public sealed class LogFileTests
 {
     [Fact]

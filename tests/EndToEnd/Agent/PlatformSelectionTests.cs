@@ -3,6 +3,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
+[Trait("Platform", "uses files")]
 public sealed class PlatformSelectionTests
 {
     private const string Variable = "CONSUL_FAST_PLATFORM";

@@ -4,6 +4,7 @@ namespace Consul.Fast.EndToEnd.Tests;
 
 /// <summary>Tests agent shutdown and reload.</summary>
 [StartsFirst]
+[Trait("Platform", "uses signals")]
 public sealed class SignalTests
 {
     [Theory]

@@ -5,6 +5,7 @@ namespace Consul.Fast.EndToEnd.Tests;
 
 /// <summary>Tests agent startup and startup errors.</summary>
 [Collection(nameof(TimedTests))]
+[Trait("Platform", "uses sockets")]
 public sealed class StartTests
 {
     private static readonly TimeSpan s_publishedLimit = TimeSpan.FromMilliseconds(500);

@@ -6,6 +6,7 @@ using Consul.Fast.Tests.Harness;
 namespace Consul.Fast.EndToEnd.Tests;
 
 /// <summary>Tests clients that close their sending side after the request, as <c>nc</c> and <c>socat</c> do.</summary>
+[Trait("Platform", "uses sockets")]
 public sealed class HalfCloseTests(SharedAgent shared) : IClassFixture<SharedAgent>
 {
     private readonly Agent _agent = shared.Agent;

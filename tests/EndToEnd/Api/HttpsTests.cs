@@ -8,6 +8,7 @@ using Consul.Fast.Tests.Harness;
 namespace Consul.Fast.EndToEnd.Tests;
 
 /// <summary>Tests the HTTPS API with certificates created by the <c>tls</c> command: CLI access and certificate reloading.</summary>
+[Trait("Platform", "uses sockets")]
 public sealed class HttpsTests : IAsyncLifetime
 {
     private const string Ca = "consul-agent-ca.pem";

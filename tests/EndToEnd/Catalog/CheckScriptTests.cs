@@ -3,6 +3,7 @@ using Consul.Fast.Tests.Harness;
 namespace Consul.Fast.EndToEnd.Tests;
 
 /// <summary>Tests script checks as child processes of the agent.</summary>
+[Trait("Platform", "uses child processes")]
 public sealed class CheckScriptTests
 {
     /// <summary>Starts the agent with SIGCHLD ignored, as some supervisors do.</summary>

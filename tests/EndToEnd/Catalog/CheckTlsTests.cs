@@ -9,6 +9,7 @@ using Consul.Fast.Tests.Harness;
 namespace Consul.Fast.EndToEnd.Tests;
 
 /// <summary>Tests which certificates an HTTPS check accepts when the host trusts the CA.</summary>
+[Trait("Platform", "uses sockets")]
 public sealed class CheckTlsTests : IDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);

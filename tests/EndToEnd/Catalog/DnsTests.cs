@@ -5,6 +5,7 @@ using Consul.Fast.Tests.Harness;
 namespace Consul.Fast.EndToEnd.Tests;
 
 /// <summary>Tests the DNS interface of a running agent. The records for each name are covered by unit tests.</summary>
+[Trait("Platform", "uses sockets")]
 public sealed class DnsTests(SharedAgent shared) : IClassFixture<SharedAgent>
 {
     private Agent Agent => shared.Agent;

@@ -4,6 +4,7 @@ using Consul.Fast.Tests.Harness;
 namespace Consul.Fast.EndToEnd.Tests;
 
 /// <summary>Tests watches from the configuration and the command line, and their handlers.</summary>
+[Trait("Platform", "uses child processes")]
 public sealed class WatchTests
 {
     [Fact]

@@ -7,6 +7,7 @@ namespace Consul.Fast.EndToEnd.Tests;
 /// <summary>
 /// The child commands of <c>lock</c> and <c>watch</c> are terminated with all their descendants, and can use the terminal.
 /// </summary>
+[Trait("Platform", "uses child processes")]
 public sealed class ChildGroupTests : IAsyncLifetime
 {
     private readonly List<Process> _processes = [];

@@ -3,6 +3,7 @@ using Consul.Fast.Tests.Harness;
 namespace Consul.Fast.EndToEnd.Tests;
 
 /// <summary>Service managers and scripts may start the agent with its standard streams closed.</summary>
+[Trait("Platform", "uses signals")]
 public sealed class ClosedOutputTests
 {
     [Fact]

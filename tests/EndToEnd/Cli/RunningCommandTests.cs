@@ -4,6 +4,7 @@ using Consul.Fast.Tests.Harness;
 namespace Consul.Fast.EndToEnd.Tests;
 
 /// <summary>Tests <c>lock</c> and <c>exec</c>, which run child commands.</summary>
+[Trait("Platform", "uses child processes")]
 public sealed class RunningCommandTests : IAsyncLifetime
 {
     private Agent _agent = null!;

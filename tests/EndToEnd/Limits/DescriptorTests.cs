@@ -5,6 +5,7 @@ using Consul.Fast.Tests.Harness;
 namespace Consul.Fast.EndToEnd.Tests;
 
 /// <summary>Neither many connections nor a single busy connection starves other clients.</summary>
+[Trait("Platform", "uses sockets")]
 public sealed class DescriptorTests
 {
     private const string Unlimited = """{"limits":{"http_max_conns_per_client":0}}""";

@@ -5,6 +5,7 @@ using Consul.Fast.Tests.Harness;
 namespace Consul.Fast.EndToEnd.Tests;
 
 /// <summary>Runs <c>connect envoy</c> with a script in place of Envoy.</summary>
+[Trait("Platform", "uses child processes")]
 public sealed class EnvoyLaunchTests(SharedAgent shared) : IClassFixture<SharedAgent>
 {
     private const string Token = "6f1c0e52-token";

@@ -12,6 +12,7 @@ using Consul.Fast.Tests.Harness;
 namespace Consul.Fast.EndToEnd.Tests;
 
 /// <summary>The public gRPC ports, and the gRPC methods for newer agents on the RPC port.</summary>
+[Trait("Platform", "uses sockets")]
 public sealed class GrpcTests
 {
     private const string Features = "dataplane.DataplaneService/GetSupportedDataplaneFeatures";

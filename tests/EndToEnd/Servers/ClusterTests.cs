@@ -3,6 +3,7 @@ using Consul.Fast.Tests.Harness;
 namespace Consul.Fast.EndToEnd.Tests;
 
 /// <summary>Tests gossip membership: agents join, fail, leave and rejoin.</summary>
+[Trait("Platform", "uses sockets")]
 public sealed class ClusterTests : IDisposable
 {
     private const string Key = "AAECAwQFBgcICQoLDA0ODw==";

@@ -10,6 +10,7 @@ namespace Consul.Fast.EndToEnd.Tests;
 
 /// <summary>Tests what a running agent's RPC port accepts and rejects, and that misbehaving peers do not affect others.</summary>
 [Collection(nameof(TimedTests))]
+[Trait("Platform", "uses sockets")]
 public sealed class RpcPortTests(RpcPortTests.PortAgent shared) : IClassFixture<RpcPortTests.PortAgent>
 {
     private const int Syns = 100_000;

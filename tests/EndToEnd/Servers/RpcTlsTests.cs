@@ -14,6 +14,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Consul.Fast.EndToEnd.Tests;
 
 /// <summary>Tests TLS on a running agent's RPC port, including certificate reloads.</summary>
+[Trait("Platform", "uses sockets")]
 public sealed class RpcTlsTests : IDisposable
 {
     private const byte TlsInsecure = 7;

@@ -4,6 +4,7 @@ using Consul.Fast.Tests.Harness;
 namespace Consul.Fast.EndToEnd.Tests;
 
 /// <summary>Acknowledged writes are never lost, no matter when the process is killed.</summary>
+[Trait("Platform", "uses files")]
 public sealed class CrashTests
 {
     private const int Rounds = 20;

@@ -3,6 +3,7 @@ using Consul.Fast.Tests.Harness;
 namespace Consul.Fast.EndToEnd.Tests;
 
 /// <summary>Corrupt or missing data aborts startup with a message that names the path, never with a stack trace.</summary>
+[Trait("Platform", "uses files")]
 public sealed class DamageTests
 {
     public static readonly TheoryData<string> Damages =

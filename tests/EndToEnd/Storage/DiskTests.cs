@@ -4,6 +4,7 @@ using Consul.Fast.Tests.Harness;
 namespace Consul.Fast.EndToEnd.Tests;
 
 /// <summary>Tests torn writes, corrupt Raft logs and full disks.</summary>
+[Trait("Platform", "uses files")]
 public sealed class DiskTests
 {
     private const int Keys = 60;

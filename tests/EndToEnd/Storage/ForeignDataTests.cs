@@ -3,6 +3,7 @@ using Consul.Fast.Tests.Harness;
 namespace Consul.Fast.EndToEnd.Tests;
 
 /// <summary>A Consul server's data directory is neither treated as empty nor reported as corrupt.</summary>
+[Trait("Platform", "uses files")]
 public sealed class ForeignDataTests
 {
     private const string Database = "raft/raft.db";

@@ -3,6 +3,7 @@ using Consul.Fast.Tests.Harness;
 namespace Consul.Fast.EndToEnd.Tests;
 
 /// <summary>Tests scheduled snapshots and automatic configuration reloads.</summary>
+[Trait("Platform", "uses files")]
 public sealed class ScheduleTests
 {
     [Fact]

@@ -6,6 +6,7 @@ using Consul.Fast.Tests.Harness;
 namespace Consul.Fast.EndToEnd.Tests;
 
 /// <summary>A snapshot holds exactly the state at its index.</summary>
+[Trait("Platform", "uses files")]
 public sealed class SnapshotTests
 {
     [Fact]

@@ -11,7 +11,7 @@ namespace Consul.Fast.Simulation.Tests.Gossip;
 /// </summary>
 public sealed class GossipSimulationTests
 {
-    private const int SeedsPerShape = 24;
+    private const int SeedsPerShape = 24, QuickSeeds = 3;
 
     [Theory]
     [Trait("Suite", "Long")]
@@ -26,7 +26,14 @@ public sealed class GossipSimulationTests
     [Fact]
     public void Responsive_members_do_not_stay_failed_under_continuous_faults()
     {
-        foreach (ulong seed in Seeds()) Play(seed, 16, run => run.Wear());
+        foreach (ulong seed in Seeds().Take(QuickSeeds)) Play(seed, 16, run => run.Wear());
+    }
+
+    [Fact]
+    [Trait("Suite", "Long")]
+    public void Responsive_members_do_not_stay_failed_with_further_seeds()
+    {
+        foreach (ulong seed in Seeds().Skip(QuickSeeds)) Play(seed, 16, run => run.Wear());
     }
 
     [Fact]

@@ -29,10 +29,14 @@ public sealed class WriteAuthorizationPropertyTests
     };
 
     [Theory]
-    [InlineData(0)]
+    [Trait("Suite", "Long")]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    public Task Every_changed_row_is_writable_with_further_seeds(int run) => Every_changed_row_is_writable_by_the_token(run);
+
+    [Theory]
+    [InlineData(0)]
     public async Task Every_changed_row_is_writable_by_the_token(int run)
     {
         var random = new Random((Samples.Seed * 4) + run);

@@ -1,0 +1,85 @@
+# Installs what the stages of .ci/run need, into the system or artifacts/. Sourced from the root of the checkout.
+
+readonly compiler_packages="clang zlib1g-dev"
+readonly packaging_packages="util-linux iproute2 mount sudo curl jq openssl tini unzip"
+readonly test_packages="$packaging_packages python3-consul python3-yaml golang-go golang-github-hashicorp-yamux-dev
+    golang-github-hashicorp-net-rpc-msgpackrpc-dev golang-github-hashicorp-go-msgpack-dev golang-github-hashicorp-raft-dev
+    serf e2fsprogs iptables bind9-dnsutils dnsmasq-base unbound haproxy chromium nginx prometheus"
+# Packaged daemons that the tests start themselves.
+readonly daemons="unbound haproxy nginx prometheus"
+
+# install_debian PACKAGE...: needs root only if a package is missing.
+install_debian() {
+    local package missing=() sudo=
+    for package; do
+        dpkg -s "$package" >/dev/null 2>&1 || missing+=("$package")
+    done
+    [ ${#missing[@]} -eq 0 ] && return 0
+    [ "$(id -u)" -eq 0 ] || sudo=sudo
+    $sudo apt-get update -q || return 1
+    $sudo env DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends "${missing[@]}" || return 1
+    # Debian starts a daemon when it installs the package. Daemons that were installed before are left alone.
+    [ -d /run/systemd/system ] || return 0
+    for package in "${missing[@]}"; do
+        [[ " $daemons " != *" $package "* ]] || $sudo systemctl disable --now "$package" || return 1
+    done
+}
+
+# A Node.js from another source conflicts with Debian's packages.
+install_npm() {
+    command -v npm >/dev/null || install_debian nodejs npm
+}
+
+# install_conda VARIABLE FOLDER PACKAGE...: installs a peer, unless its variable already names one.
+install_conda() {
+    local variable=$1 folder=$PWD/artifacts/$2
+    shift 2
+    [ -n "${!variable:-}" ] || [ -d "$folder/bin" ] && return 0
+    command -v micromamba >/dev/null || { echo "micromamba is not installed: the tests that need $variable are skipped"; return 0; }
+    micromamba create -y -q -p "$folder" -c conda-forge "$@" || { rm -rf "$folder"; return 1; }
+}
+
+# The third-party programs of the long suites.
+install_peers() {
+    install_debian $test_packages && install_npm || return 1
+    # Debian lacks these programs, and its grpcio is too old.
+    install_conda CONSUL_FAST_PEER_PROGRAMS programs \
+        nomad=1.11.3 vault=2.0.1 traefik=3.7.1 moto=5.1.22 kubernetes-server=1.34.3 etcd=3.4.16 grpcurl=1.9.3 || return 1
+    install_conda CONSUL_FAST_PEER_GRPCIO grpcio python=3.12 grpcio=1.80.0 || return 1
+    # conda-forge has no Consul 1.10, and this version only for some architectures.
+    install_conda CONSUL_FAST_PEER_CONSUL peers consul=1.7.3 || echo "Consul is not available: the tests beside it are skipped"
+    # A gRPC client with xDS support, whose package also contains Envoy's API definitions.
+    install -D -t artifacts/node tests/Interop/Node/package{,-lock}.json || return 1
+    npm ci --prefix artifacts/node --ignore-scripts --no-audit --no-fund
+}
+
+# Prints VARIABLE=PATH for each installed peer that the environment does not already name.
+list_peers() {
+    local variable path
+    while read -r variable path; do
+        [ -n "${!variable:-}" ] || [ ! -e "artifacts/$path" ] || echo "$variable=$PWD/artifacts/$path"
+    done <<'PEERS'
+CONSUL_FAST_PEER_PROGRAMS programs/bin
+CONSUL_FAST_PEER_GRPCIO grpcio/bin/python
+CONSUL_FAST_PEER_CONSUL peers/bin/consul
+CONSUL_FAST_PEER_NODE_MODULES node/node_modules
+CONSUL_FAST_PEER_RELEASES releases
+PEERS
+}
+
+# build_releases COMMIT...: creates artifacts/releases/COMMIT/consul-fast, for rolling upgrades.
+build_releases() {
+    local commit source status
+    for commit; do
+        [ ! -d "artifacts/releases/$commit" ] || continue
+        git cat-file -e "$commit" 2>/dev/null || { echo "the git history lacks $commit: the rolling upgrades are skipped"; return 0; }
+        # Outside the checkout, away from its build settings.
+        source=$(mktemp -d)
+        git archive "$commit" | tar -x -C "$source" &&
+            dotnet build "$source/src/Daemon" -c Release -v quiet -clp:NoSummary -p:RunAnalyzers=false &&
+            mkdir -p artifacts/releases && mv "$source/src/Daemon/bin/Release/net10.0" "artifacts/releases/$commit"
+        status=$?
+        rm -rf "$source"
+        [ $status -eq 0 ] || return 1
+    done
+}
