@@ -16,8 +16,11 @@ public sealed class PeeringTests
     {
         using SecuredPeer east = new("east"), west = new("west");
         await Task.WhenAll(east.StartAsync(), west.StartAsync());
-        string token = "";
-        await Until.True(async () => (token = (await east.RunAsync("peering", "generate-token", "-name=west")).Out.Trim()).Length > 0);
+        CommandResult generated = default!;
+        await Until.True(
+            async () => (generated = await east.RunAsync("peering", "generate-token", "-name=west")).Exit == 0,
+            () => $"a token: {generated.Error}\n{east.Server.Output.Text}\n{east.Client.Output.Text}");
+        string token = generated.Out.Trim();
         Assert.Equal(0, (await west.RunAsync("peering", "establish", "-name=east", $"-peering-token={token}")).Exit);
         foreach ((SecuredPeer exporter, SecuredPeer importer) in new[] { (east, west), (west, east) })
         {
