@@ -6,7 +6,9 @@ namespace Consul.Fast.Consensus;
 /// </param>
 /// <param name="Election">Minimum time before a candidate starts another election.</param>
 /// <param name="LeaderLease">A leader that cannot reach a quorum for this long steps down.</param>
-/// <param name="Commit">Minimum interval between replication RPCs to an idle peer.</param>
+/// <param name="Commit">
+/// An idle peer gets a replication RPC after one to two times this interval, which keeps its last contact within autopilot's threshold.
+/// </param>
 public sealed record RaftTimings(TimeSpan Heartbeat, TimeSpan Election, TimeSpan LeaderLease, TimeSpan Commit)
 {
     /// <summary>Returns Consul's timeouts for a <c>raft_multiplier</c> from 1 to 10.</summary>

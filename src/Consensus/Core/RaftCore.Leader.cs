@@ -17,13 +17,17 @@ internal sealed partial class RaftCore
 {
     /// <summary>
     /// How long a new commit index waits for the next entries before it is sent alone. A follower applies an entry, and wakes its blocking
-    /// queries, only after it has received that index.
+    /// queries, only after it has received that index. It does not wait if the last entry came long after the commit before it.
     /// </summary>
     private static readonly TimeSpan CommitNoticeDelay = TimeSpan.FromMilliseconds(2);
 
     /// <summary>The other servers, in configuration order; empty unless this server is the leader.</summary>
     private readonly List<Peer> _peers = [];
     private ulong _termStart;
+    private TimeSpan _committedAt;
+
+    /// <summary>Whether the newest entry found the log committed and quiet, so that the next entry is unlikely to follow soon.</summary>
+    private bool _isLoneEntry;
     private ulong[] _positions = [];
 
     /// <summary>The other servers; empty unless this server is the leader.</summary>
@@ -98,6 +102,7 @@ internal sealed partial class RaftCore
     private ulong AppendOwn(
         TimeSpan now, EntryType type, ReadOnlyMemory<byte> data, ReadOnlyMemory<byte> extensions, ConfigurationPoint? configuration)
     {
+        _isLoneEntry = CommitIndex == LastIndex && now - _committedAt > CommitNoticeDelay;
         LogEntry entry = new(LastIndex + 1, Term, type, data, extensions, _settings.Epoch + now);
         _log.Append(entry, configuration);
         return entry.Index;
@@ -147,7 +152,9 @@ internal sealed partial class RaftCore
         ulong index = Math.Min(QuorumPosition(_log.DurableIndex, static peer => peer.MatchIndex), _log.DurableIndex);
         if (index <= CommitIndex || index < _termStart) return;
         CommitUpTo(now, index);
-        foreach (Peer peer in _peers) peer.IdleAt = Earlier(peer.IdleAt, now + CommitNoticeDelay);
+        _committedAt = now;
+        TimeSpan noticeAt = _isLoneEntry ? now : now + CommitNoticeDelay;
+        foreach (Peer peer in _peers) peer.IdleAt = Earlier(peer.IdleAt, noticeAt);
     }
 
     /// <summary>Returns the highest value that a quorum of voters has reached.</summary>

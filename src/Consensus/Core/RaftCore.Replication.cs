@@ -222,6 +222,7 @@ internal sealed partial class RaftCore
     {
         _shared = null;
         ulong last = Sendable;
+        TimeSpan idleUntil = GetIdleHorizon(now);
         foreach (Peer peer in _peers)
         {
             if (peer.SnapshotInflight || now < peer.PausedUntil) continue;
@@ -232,10 +233,25 @@ internal sealed partial class RaftCore
                 sent = true;
             }
 
-            if (!sent && peer.Inflight == 0 && now >= peer.IdleAt) SendEntries(now, peer, last);
+            if (!sent && peer.Inflight == 0 && idleUntil >= peer.IdleAt) SendEntries(now, peer, last);
         }
 
         if (_departing.Count > 0 && DurableIndex >= Latest.Index) Dismiss(now);
+    }
+
+    /// <summary>
+    /// Returns the time up to which idle peers get their empty request now. If one is due, those that are due soon join it, so that all
+    /// share one timer.
+    /// </summary>
+    private TimeSpan GetIdleHorizon(TimeSpan now)
+    {
+        foreach (Peer peer in _peers)
+        {
+            if (peer is { Inflight: 0, SnapshotInflight: false } && now >= peer.IdleAt && now >= peer.PausedUntil)
+                return now + _settings.Timings.Commit;
+        }
+
+        return now;
     }
 
     /// <summary>Makes a final attempt to send removed servers the entry that removes them. They receive no later entries.</summary>
@@ -274,7 +290,7 @@ internal sealed partial class RaftCore
 
         AppendRequest request = EntriesAfter(now, prev, prevTerm, last);
         peer.Begin(request);
-        peer.IdleAt = now + _random.Spread(_settings.Timings.Commit);
+        peer.IdleAt = now + (2 * _settings.Timings.Commit);
         if (peer.Pipelining) peer.NextIndex += (ulong)request.Count;
         _output.Requests.Add(new PeerRequest(peer.Server, request));
     }

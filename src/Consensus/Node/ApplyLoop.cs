@@ -23,6 +23,10 @@ internal sealed class ApplyLoop(
     /// </summary>
     private const long MaxBatchBytes = 4 << 20;
 
+    /// <summary>The callers' continuations run on the same threads, so a slow one must leave a thread for the next batch.</summary>
+    private const int ThreadsMax = 8;
+
+    private readonly WorkQueue _threads = new("raft-apply", ThreadsMax);
     private readonly Lock _lock = new();
     private readonly Wake _wake = new();
     private readonly FinishedProposals _finished = new();
@@ -32,6 +36,7 @@ internal sealed class ApplyLoop(
     private List<CommittedEntry> _incoming = [];
     private List<CommittedEntry> _applying = [];
     private ConfigurationPoint _configuration = ConfigurationPoint.None;
+    private Action? _run;
     private ulong _readFirst;
     private int _readCount;
     private ulong _machineIndex;
@@ -95,6 +100,9 @@ internal sealed class ApplyLoop(
         SetPosition(earlier.MachineIndex, earlier.MachineTerm, earlier.Configuration);
         statusPublisher.PublishApplied(earlier.Status.AppliedIndex, earlier.Status.AppliedTerm);
     }
+
+    /// <remarks>The thread pool wakes several workers for a lone item, which costs more than applying an entry.</remarks>
+    protected override void Dispatch() => _threads.Post(_run ??= ((IThreadPoolWorkItem)this).Execute);
 
     protected override void Process(LoopItem item)
     {

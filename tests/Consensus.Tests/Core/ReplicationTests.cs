@@ -77,6 +77,35 @@ public class ReplicationTests
     }
 
     [Fact]
+    public void The_commit_of_a_lone_entry_is_sent_immediately()
+    {
+        CoreFixture fixture = CoreFixture.Leader();
+        fixture.Accept("b");
+        fixture.Step((core, now) => core.Propose(now + TimeSpan.FromMilliseconds(10), EntryType.Command, new byte[1]));
+        fixture.Accept("b");
+        fixture.CompleteWrites();
+        Assert.Equal(3ul, Assert.Single(Requests(fixture, "b")).LeaderCommit);
+    }
+
+    [Fact]
+    public void Idle_peers_are_contacted_together_within_twice_the_commit_interval()
+    {
+        CoreFixture fixture = CoreFixture.Leader();
+        fixture.Accept("b");
+        fixture.Step((core, now) => core.Flush(now + TimeSpan.FromMilliseconds(2)));
+        fixture.Accept("b");
+        fixture.Accept("c");
+        fixture.Step((core, now) => core.Flush(now + TimeSpan.FromMilliseconds(10)));
+        fixture.Accept("c");
+
+        TimeSpan due = TimeSpan.FromMilliseconds(2) + (2 * CoreFixture.Timings.Commit);
+        fixture.Step((core, now) => core.Flush(now + due - TimeSpan.FromMilliseconds(1)));
+        Assert.Empty(Requests(fixture, "b").Concat(Requests(fixture, "c")));
+        fixture.Step((core, now) => core.Flush(now + due));
+        Assert.Equal((1, 1), (Requests(fixture, "b").Count, Requests(fixture, "c").Count));
+    }
+
+    [Fact]
     public void An_applied_entry_stays_in_memory_until_the_last_peer_has_it()
     {
         CoreFixture fixture = CoreFixture.Leader();

@@ -65,17 +65,19 @@ internal sealed class RaftPeerPolicy(
     }
 
     /// <summary>
-    /// Returns whether a server in the Raft configuration has this IP address, either there or, if it has moved, in the gossip pool.
+    /// Returns whether a server in the Raft configuration has this IP address, either there or, if it has moved, in the gossip pool. A
+    /// new server has no configuration when its leader first connects, so it accepts any server in the pool.
     /// </summary>
     public bool IsMemberAddress(IPAddress address)
     {
-        foreach (RaftServer member in consensus().Configuration.Configuration.Servers)
+        IReadOnlyList<RaftServer> members = consensus().Configuration.Configuration.Servers;
+        foreach (RaftServer member in members)
         {
             if (address.Equals(servers.ById(member.Id)?.Address.Address)) return true;
             if (IPEndPoint.TryParse(member.Address, out IPEndPoint? configured) && address.Equals(configured.Address)) return true;
         }
 
-        return false;
+        return members.Count == 0 && servers.All.Any(server => address.Equals(server.Address.Address));
     }
 
     public void OnOtherCluster(string id) => cluster.Known.Observe(id);
