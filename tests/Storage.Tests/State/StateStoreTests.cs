@@ -143,7 +143,7 @@ public sealed class StateStoreTests : IDisposable
     [InlineData("kvs/a", true)]
     [InlineData("kvs/b", false)]
     [InlineData("service/web", true)]
-    [InlineData("service/none", true)]
+    [InlineData("service/none", false)]
     [InlineData("service/db", false)]
     [InlineData("health/web", true)]
     [InlineData("node/n1", true)]

@@ -128,17 +128,12 @@ public sealed partial class ClusterState
 
     /// <summary>
     /// Returns the index for queries by service name. A service without instances uses the last-extinction index, so its index does not go
-    /// backwards when the last instance is removed.
+    /// backwards when the last instance is removed. That index is not watched: it changes whenever any service ends.
     /// </summary>
     private ulong ServiceIndex(string service, bool exists, bool withChecks, WatchSet? watches)
     {
         WatchRow(watches, IndexNames.ServicePrefix, service);
-        if (!exists)
-        {
-            WatchRow(watches, "", IndexNames.LastExtinction);
-            if (Row("", IndexNames.LastExtinction) is { } extinction) return extinction.Value;
-        }
-
+        if (!exists && Row("", IndexNames.LastExtinction) is { } extinction) return extinction.Value;
         if (Row(IndexNames.ServicePrefix, service) is { } row) return row.Value;
         return withChecks ? DumpIndex : MaxIndex(IndexNames.Nodes, IndexNames.Services);
     }
