@@ -69,7 +69,9 @@ internal sealed class ServerCaller(
                 return response.Value;
             }
 
-            if (blocking is { WasMoved: true } && !cancellation.IsCancellationRequested)
+            // The caller of a blocking query has left, which says nothing about the server.
+            if (blocking is not null && cancellation.IsCancellationRequested) return retry.Fail<TReply>(error);
+            if (blocking is { WasMoved: true })
             {
                 request = held.Resume(request, sentAt);
                 continue;

@@ -149,14 +149,15 @@ internal class ServiceMethod<TRequest, TReply>(
             Name,
             scheduling,
             readRequest,
-            (request, stopping) =>
+            (request, cancellation) =>
             {
-                if (request is QueryRequest query) query.Cancellation = stopping;
+                if (request is QueryRequest query) query.Cancellation = cancellation;
                 return ServeAsync(request, services, sent);
             },
             WriteReply)
         {
             Admission = overload is not null && MayQueue ? new RpcAdmission<TRequest>(overload, PredictCost) : null,
+            Blocks = request => AsRead(request) is { MinQueryIndex: > 0 },
             Inspect = (Action<TRequest, IPAddress>?)inspect,
         };
 

@@ -14,6 +14,9 @@ internal interface IRpcStream : IDuplexPipe
     /// <summary>True once writes can no longer reach the peer. Thread safe.</summary>
     bool IsBroken { get; }
 
+    /// <summary>Cancelled when the stream breaks; <c>None</c> if the transport does not detect that during an RPC.</summary>
+    CancellationToken Broken => CancellationToken.None;
+
     /// <summary>Half-closes the stream after the written data.</summary>
     void Close();
 

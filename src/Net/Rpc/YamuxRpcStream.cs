@@ -18,6 +18,8 @@ internal sealed class YamuxRpcStream(YamuxStream stream) : IRpcStream
     /// </summary>
     public bool IsBroken => stream.Failure is not null;
 
+    public CancellationToken Broken => stream.Failed;
+
     public void Close() => stream.Close();
 
     public void Reset() => stream.Reset();

@@ -160,6 +160,7 @@ public sealed partial class YamuxSession
     private void Fail(YamuxStream stream, string failure)
     {
         stream.Failure = failure;
+        _ = stream.FailedSource?.CancelAsync();
         Remove(stream);
     }
 
@@ -189,8 +190,8 @@ public sealed partial class YamuxSession
     }
 
     /// <summary>
-    /// Recycles a stream that has been removed and released. Only this frees the peer's stream slot, because a reset does not stop the
-    /// handler's work.
+    /// Recycles a stream that has been removed and released. Only this frees the peer's stream slot, because the handler may still be
+    /// working after a reset.
     /// </summary>
     private void Recycle(YamuxStream stream)
     {

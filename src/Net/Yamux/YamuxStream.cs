@@ -54,6 +54,15 @@ public sealed class YamuxStream : IDuplexPipe
         internal set => _failure = value;
     }
 
+    /// <summary>Cancelled when the stream gets a <see cref="Failure"/>. Callbacks run on the thread pool. Allocated on demand.</summary>
+    public CancellationToken Failed
+    {
+        get
+        {
+            lock (Session.Gate) return Failure is null ? (FailedSource ??= new()).Token : new CancellationToken(canceled: true);
+        }
+    }
+
     internal YamuxStreamReader Reader { get; }
 
     internal YamuxStreamWriter Writer { get; }
@@ -62,6 +71,8 @@ public sealed class YamuxStream : IDuplexPipe
 
     /// <summary>Bytes flushed but not yet sent.</summary>
     internal BlockBuffer Queued { get; }
+
+    internal CancellationTokenSource? FailedSource { get; private set; }
 
     internal long SendWindow { get; set; }
 
@@ -119,6 +130,7 @@ public sealed class YamuxStream : IDuplexPipe
     {
         Id = id;
         Failure = null;
+        FailedSource = null;
         SendWindow = YamuxSession.WindowMax;
         ReceiveWindow = YamuxSession.WindowMax;
         IsInbound = inbound;

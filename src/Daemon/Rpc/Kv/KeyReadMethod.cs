@@ -26,7 +26,7 @@ internal sealed class KeyReadMethod(string name, Func<KeyRequest, ValueTask<RpcR
             return default;
         }
 
-        request.Cancellation = call.Cancellation;
+        request.Cancellation = request.MinQueryIndex > 0 ? call.Abandoned : call.Cancellation;
         if (request.MinQueryIndex > 0)
         {
             // A blocking query can take minutes, and must not hold the request buffer for that long.

@@ -9,7 +9,7 @@ namespace Consul.Fast.Daemon.Server.Forwarding;
 
 /// <summary>
 /// Forwards one method's blocking queries, with one RPC for all queries that have the same encoding, and therefore the same token and
-/// index. Thread safe.
+/// index. The RPC is cancelled when all its queries have left. Thread safe.
 /// </summary>
 /// <remarks>
 /// The reply to the shared RPC may have been computed before a query joined it, so it only ends the wait. Such queries then receive the
@@ -24,99 +24,136 @@ internal sealed class SharedBlockingQueries<TRequest, TReply>(
     private readonly Lock _gate = new();
     private readonly ArrayBufferWriter<byte> _encoded = new();
 
-    /// <summary>The queries that joined each RPC in flight, by the encoded request.</summary>
-    private readonly Dictionary<byte[], List<JoinedQuery>> _rounds = new(BytesComparer.Instance);
+    /// <summary>The RPCs in flight, by their encoded request.</summary>
+    private readonly Dictionary<byte[], Round> _rounds = new(BytesComparer.Instance);
 
     /// <summary>Forwards a request. Consistent queries are not shared, because lock holders must learn of a failure promptly.</summary>
-    public ValueTask<RpcResult<TReply>> ForwardAsync(TRequest request)
+    public ValueTask<RpcResult<TReply>> ForwardAsync(TRequest request) =>
+        method.AsRead(request) is { MinQueryIndex: > 0, RequireConsistent: false } query && method.IsRepeatable(request)
+            ? WaitAsync(request, query) : forward(request);
+
+    /// <summary>Waits for a round's outcome. A query that outlasts its round spends the rest of its wait time in the next one.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<RpcResult<TReply>> WaitAsync(TRequest request, QueryRequest query)
     {
-        if (method.AsRead(request) is not { MinQueryIndex: > 0, RequireConsistent: false } query || !method.IsRepeatable(request))
-            return forward(request);
-        TimeSpan wait = limitWait(query.MaxQueryTime);
-        (JoinedQuery? joined, byte[]? key) = Join(request, joinsNewRound: false);
-        return joined is null ? RunAsync(key!, request, wait) : WaitAsync(joined, request, wait);
+        long start = timers.Time.GetTimestamp();
+        TimeSpan wait = limitWait(query.MaxQueryTime), limit = BlockingQuery.AddJitter(wait), left = limit;
+        for (bool isFirst = true; ; isFirst = false)
+        {
+            var joined = new JoinedQuery();
+            (Round round, bool isNew) = Join(request, joined);
+            // The next round waits for the full time. If it ended with this query, all other queries would have to rejoin each time.
+            JoinedQuery? opener = isNew && isFirst ? joined : null;
+            if (opener is null) timers.Schedule(joined, left);
+            if (isNew) _ = RunAsync(round, Copy(query, round.Abandoned.Token), wait, opener);
+            Outcome? outcome;
+            using (query.Cancellation.UnsafeRegister(static state => ((JoinedQuery)state!).Execute(), joined))
+                outcome = await joined.Ending.Task;
+            timers.Cancel(joined);
+            if (outcome is null)
+            {
+                Leave(round, joined);
+                return query.Cancellation.IsCancellationRequested
+                    ? RpcResult<TReply>.Fail(RpcErrors.Canceled) : await forward(HoldTimer.WithoutWait(request));
+            }
+
+            left = limit - timers.Time.GetElapsedTime(start);
+            if (!outcome.HasTimedOut || left <= TimeSpan.Zero) return outcome.Result;
+        }
     }
 
-    /// <summary>Joins the round of an identical request. If there is none, opens one and returns its key; the caller must run it.</summary>
-    private (JoinedQuery? Joined, byte[]? Key) Join(TRequest request, bool joinsNewRound)
+    /// <summary>A round can outlive the query that opened it, whose request object is then reused.</summary>
+    private static TRequest Copy(QueryRequest query, CancellationToken cancellation)
     {
-        (JoinedQuery? joined, byte[]? key) = (null, null);
+        QueryRequest copy = query.Copy();
+        copy.Cancellation = cancellation;
+        return (TRequest)(object)copy;
+    }
+
+    /// <summary>Joins the round of an identical request. If there is none, opens one, which the caller must run.</summary>
+    private (Round Round, bool IsNew) Join(TRequest request, JoinedQuery joined)
+    {
         lock (_gate)
         {
             _encoded.ResetWrittenCount();
             method.WriteRequest(new MsgPackWriter(_encoded), request);
-            if (!_rounds.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(_encoded.WrittenSpan, out List<JoinedQuery>? round))
-                _rounds.Add(key = _encoded.WrittenSpan.ToArray(), round = []);
-            if (key is null || joinsNewRound) round.Add(joined = new JoinedQuery());
-        }
+            if (!_rounds.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(_encoded.WrittenSpan, out Round? round))
+            {
+                round = new Round(_encoded.WrittenSpan.ToArray(), new CancellationTokenSource());
+                _rounds.Add(round.Key, round);
+            }
 
-        return (joined, key);
+            round.Queries.Add(joined);
+            return (round, IsNew: round.Queries.Count == 1);
+        }
     }
 
-    /// <summary>Forwards the first query of a round, and returns its own reply.</summary>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<RpcResult<TReply>> RunAsync(byte[] key, TRequest request, TimeSpan wait)
+    /// <summary>Removes a query that has timed out or was abandoned. The last query to leave cancels the round's RPC.</summary>
+    private void Leave(Round round, JoinedQuery joined)
+    {
+        lock (_gate)
+        {
+            if (round.IsClosed || !round.Queries.Remove(joined) || round.Queries.Count > 0) return;
+            CloseLocked(round);
+        }
+
+        round.Abandoned.Cancel();
+    }
+
+    private void CloseLocked(Round round)
+    {
+        if (!round.IsClosed) _rounds.Remove(round.Key);
+        round.IsClosed = true;
+    }
+
+    /// <param name="opener">The query that arrived before the RPC was sent, and therefore gets its reply; null if there is none.</param>
+    private async Task RunAsync(Round round, TRequest request, TimeSpan wait, JoinedQuery? opener)
     {
         long start = timers.Time.GetTimestamp();
         try
         {
-            return await forward(request);
-        }
-        finally
-        {
-            List<JoinedQuery>? round;
-            lock (_gate) _rounds.Remove(key, out round);
-            if (round is [_, ..]) _ = CompleteAsync(round, request, hasWaited: timers.Time.GetElapsedTime(start) >= wait);
-        }
-    }
+            RpcResult<TReply> result;
+            try
+            {
+                result = await forward(request);
+            }
+            finally
+            {
+                lock (_gate) CloseLocked(round);
+            }
 
-    private async Task CompleteAsync(List<JoinedQuery> round, TRequest request, bool hasWaited)
-    {
-        try
-        {
-            RpcResult<TReply> result = await forward(HoldTimer.WithoutWait(request));
+            bool hasWaited = timers.Time.GetElapsedTime(start) >= wait;
+            if (opener is not null && round.Queries.Remove(opener)) opener.Ending.TrySetResult(new Outcome(result, HasTimedOut: false));
+            if (round.Queries.Count == 0) return;
+            result = await forward(HoldTimer.WithoutWait(request));
             // Encoding thousands of replies must not hold up the connection that delivered this one.
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             bool isUnchanged = result.Error is null && result.Meta.Index == method.AsRead(request)!.MinQueryIndex;
             var outcome = new Outcome(result, HasTimedOut: hasWaited && isUnchanged);
-            foreach (JoinedQuery query in round) query.Ending.TrySetResult(outcome);
+            foreach (JoinedQuery query in round.Queries) query.Ending.TrySetResult(outcome);
         }
         catch (Exception ex)
         {
-            foreach (JoinedQuery query in round) query.Ending.TrySetException(ex);
-        }
-    }
-
-    /// <summary>Waits for the round's outcome. A query that outlasts its round spends the rest of its wait time in the next one.</summary>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<RpcResult<TReply>> WaitAsync(JoinedQuery joined, TRequest request, TimeSpan wait)
-    {
-        long start = timers.Time.GetTimestamp();
-        TimeSpan limit = BlockingQuery.AddJitter(wait), left = limit;
-        while (true)
-        {
-            timers.Schedule(joined, left);
-            Outcome? outcome = await joined.Ending.Task;
-            timers.Cancel(joined);
-            if (outcome is null) return await forward(HoldTimer.WithoutWait(request));
-            left = limit - timers.Time.GetElapsedTime(start);
-            if (!outcome.HasTimedOut || left <= TimeSpan.Zero) return outcome.Result;
-
-            // The next round waits for the full time. If it ended with this query, all other queries would have to rejoin each time.
-            (JoinedQuery? next, byte[]? key) = Join(request, joinsNewRound: true);
-            if (key is not null) _ = RunAsync(key, request, wait).AsTask();
-            joined = next!;
+            foreach (JoinedQuery query in round.Queries) query.Ending.TrySetException(ex);
         }
     }
 
     private sealed record Outcome(RpcResult<TReply> Result, bool HasTimedOut);
 
+    /// <summary>One forwarded RPC. The lock guards it until it is closed; from then on, only <see cref="RunAsync"/> uses it.</summary>
+    private sealed record Round(byte[] Key, CancellationTokenSource Abandoned)
+    {
+        public HashSet<JoinedQuery> Queries { get; } = [];
+
+        public bool IsClosed { get; set; }
+    }
+
     private sealed class JoinedQuery : TimerEntry, IThreadPoolWorkItem
     {
-        /// <summary>Completes with null if the query's own wait time ends first.</summary>
+        /// <summary>Completes with null if the query's own wait time ends first, or its caller leaves.</summary>
         public TaskCompletionSource<Outcome?> Ending { get; } = new();
 
-        void IThreadPoolWorkItem.Execute() => Ending.TrySetResult(null);
+        public void Execute() => Ending.TrySetResult(null);
 
         protected override void OnTimer() => ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
     }

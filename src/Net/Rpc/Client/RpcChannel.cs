@@ -203,7 +203,7 @@ internal sealed class RpcChannel
 
     private void OnDefect(RpcMethod method, Exception exception)
     {
-        if (exception is OperationCanceledException && _server.Stopping.IsCancellationRequested)
+        if (exception is OperationCanceledException && (_server.Stopping.IsCancellationRequested || _stream.IsBroken))
         {
             // The caller sees EOF and may retry on another server.
             _over = true;

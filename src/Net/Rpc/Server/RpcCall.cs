@@ -41,8 +41,14 @@ public sealed class RpcCall
 
     public IPEndPoint Remote { get; }
 
-    /// <summary>Cancelled only on server shutdown. A caller that disconnects does not cancel its RPCs.</summary>
+    /// <summary>Cancelled only on server shutdown.</summary>
     public CancellationToken Cancellation { get; }
+
+    /// <summary>
+    /// Cancelled when the caller cancels the RPC or disconnects, and on server shutdown, which breaks all streams. Allocates once per
+    /// stream, so it is meant for RPCs that block.
+    /// </summary>
+    public CancellationToken Abandoned => _stream.Broken is { CanBeCanceled: true } broken ? broken : Cancellation;
 
     /// <summary>The size of the reply, which is not flushed yet; zero unless the RPC has succeeded.</summary>
     public long ReplyBytes => _hasSucceeded ? _output.UnflushedBytes : 0;

@@ -5,8 +5,8 @@ using Consul.Fast.Net.MsgPack;
 namespace Consul.Fast.Net.Rpc;
 
 /// <summary>The handler of a typed RPC method.</summary>
-/// <param name="stopping">Cancelled on server shutdown. A caller that disconnects does not cancel its RPCs.</param>
-public delegate ValueTask<RpcResult<TReply>> RpcHandler<in TRequest, TReply>(TRequest request, CancellationToken stopping);
+/// <param name="cancellation">Cancelled on server shutdown, and when the caller abandons an RPC that blocks.</param>
+public delegate ValueTask<RpcResult<TReply>> RpcHandler<in TRequest, TReply>(TRequest request, CancellationToken cancellation);
 
 /// <summary>
 /// An RPC method with a typed request and reply, defined by its name, codecs and handler. Does not allocate for a small RPC whose handler
@@ -43,6 +43,9 @@ public sealed class RpcMethod<TRequest, TReply> : RpcMethod
     /// <summary>Receives each decoded request with its caller's address, before it is served. Null for none.</summary>
     public Action<TRequest, IPAddress>? Inspect { get; init; }
 
+    /// <summary>Selects the requests that block, and therefore end when their caller leaves. Null for none.</summary>
+    public Func<TRequest, bool>? Blocks { get; init; }
+
     public override ValueTask InvokeAsync(RpcCall call)
     {
         ArgumentNullException.ThrowIfNull(call);
@@ -54,7 +57,7 @@ public sealed class RpcMethod<TRequest, TReply> : RpcMethod
 
     private ValueTask ServeAsync(RpcCall call, TRequest request)
     {
-        ValueTask<RpcResult<TReply>> running = _handle(request, call.Cancellation);
+        ValueTask<RpcResult<TReply>> running = _handle(request, Blocks?.Invoke(request) == true ? call.Abandoned : call.Cancellation);
         if (!running.IsCompletedSuccessfully || !call.HasReplyCapacity) return SendReplyLaterAsync(call, request, running);
         SendReply(call, request, running.Result);
         return default;

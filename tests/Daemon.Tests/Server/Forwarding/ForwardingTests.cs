@@ -214,16 +214,16 @@ public sealed class ForwardingTests : IAsyncLifetime
             await Until.True(() => _leader.Store.Watches.Sleeping == 1, "the watch sleeps at the leader");
         }
 
+        await Until.True(() => _leader.Store.Watches.Sleeping == 0, "the watch ends at the leader");
         using var aborted = new CancellationTokenSource();
         var request = new KeyRequest { Key = "a"u8.ToArray(), MinQueryIndex = index, Cancellation = aborted.Token };
         ValueTask<RpcResult<DirEntry?>> watch = _follower.Services.CallAsync(KvsMethods.Get, request);
-        await Until.True(() => _leader.Store.Watches.Sleeping == 2, "the second watch sleeps at the leader");
+        await Until.True(() => _leader.Store.Watches.Sleeping == 1, "the second watch sleeps at the leader");
         await aborted.CancelAsync();
         RpcResult<DirEntry?> ended = await watch.AsTask().WaitAsync(Until.Deadline);
         Assert.Equal("rpc error making call: context canceled", ended.Error);
-        // As in Consul, the leader notices only when the watches fire. It does not reply on a closed stream.
-        await _follower.PutAsync("/v1/kv/a", "2");
         await Until.True(() => _leader.Store.Watches.Sleeping == 0 && _port.InFlight == 0, "the watches are over");
+        await _follower.PutAsync("/v1/kv/a", "2");
         Assert.Equal("2", (await _follower.GetAsync("/v1/kv/a?raw")).Body);
     }
 

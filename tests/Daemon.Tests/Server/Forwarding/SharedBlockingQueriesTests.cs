@@ -114,8 +114,46 @@ public sealed class SharedBlockingQueriesTests : IDisposable
     {
         Task<RpcResult<DirEntry?>>[] queries = [Query(), Query()];
         (await NextAsync()).Result.SetCanceled();
-        (await NextAsync()).Result.SetCanceled();
         foreach (Task query in queries) await Assert.ThrowsAnyAsync<OperationCanceledException>(() => query);
+    }
+
+    [Fact]
+    public async Task The_RPC_is_cancelled_only_when_its_last_query_has_left()
+    {
+        using CancellationTokenSource opener = new(), other = new();
+        Task<RpcResult<DirEntry?>> first = Query(request => request.Cancellation = opener.Token);
+        Task<RpcResult<DirEntry?>> second = Query(request => request.Cancellation = other.Token);
+        SentRpc shared = await NextAsync();
+
+        await opener.CancelAsync();
+        Assert.Equal(RpcErrors.Canceled, (await first).Error);
+        Assert.False(shared.Request.Cancellation.IsCancellationRequested);
+        await other.CancelAsync();
+        Assert.Equal(RpcErrors.Canceled, (await second).Error);
+        Assert.True(shared.Request.Cancellation.IsCancellationRequested);
+
+        Task<RpcResult<DirEntry?>> later = Query();
+        shared.Result.SetResult(RpcResult<DirEntry?>.Fail(RpcErrors.Canceled));
+        (await NextAsync()).Reply(index: 8);
+        Assert.Equal((8UL, 0), ((await later).Meta.Index, _sent.Reader.Count));
+    }
+
+    [Fact]
+    public async Task A_round_does_not_use_the_request_object_of_a_query_that_has_left()
+    {
+        using var opener = new CancellationTokenSource();
+        KeyRequest? pooled = null;
+        Task<RpcResult<DirEntry?>> first = Query(request => (pooled = request).Cancellation = opener.Token);
+        Task<RpcResult<DirEntry?>> joined = Query();
+        await opener.CancelAsync();
+        await first;
+        pooled!.Token = "the next caller's";
+
+        (await NextAsync()).Reply(index: 8);
+        SentRpc second = await NextAsync();
+        Assert.Equal(("token", false), (second.Request.Token, second.Request.Cancellation.IsCancellationRequested));
+        second.Reply(index: 8);
+        Assert.Equal(8UL, (await joined).Meta.Index);
     }
 
     private Task<RpcResult<DirEntry?>> Query(Action<KeyRequest>? vary = null)
