@@ -187,9 +187,12 @@ internal sealed class AgentCache(
                     left = TimeSpan.FromTicks(Math.Min(left.Ticks, (entry.FetchAt + RevalidationWait - Now).Ticks));
                     if (left <= TimeSpan.Zero) return Cached(entry, isHit: true);
                 }
+
+                Core.SetWaiting(entry, isWaiting: true);
             }
 
             await fetched.WaitAtMostAsync(left, time, request.Cancellation);
+            lock (Gate) Core.SetWaiting(entry, isWaiting: false);
             if (!fetched.IsCompleted) continue;
             (RpcResult<TReply> reply, bool isLost) = await fetched;
             if (isLost && !Core.IsShutDown) continue;

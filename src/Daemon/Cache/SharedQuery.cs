@@ -69,7 +69,7 @@ internal abstract class SharedQuery<TKey>(TKey key)
     }
 
     /// <summary>Counts a waiting request, which protects the query from idle eviction until <see cref="EndWait"/>.</summary>
-    protected void BeginWait() => Interlocked.Increment(ref _waiting);
+    internal void BeginWait() => Interlocked.Increment(ref _waiting);
 
-    protected void EndWait() => Interlocked.Decrement(ref _waiting);
+    internal void EndWait() => Interlocked.Decrement(ref _waiting);
 }

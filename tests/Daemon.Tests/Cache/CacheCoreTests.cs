@@ -21,6 +21,21 @@ public sealed class CacheCoreTests
     }
 
     [Fact]
+    public void Only_so_many_entries_are_refreshed_without_a_waiting_request()
+    {
+        Entry watched = Open(s_refreshed, "watched"), simple = Open(s_simple, "simple"), used = Open(s_refreshed, "used");
+        _core.SetWaiting(watched, isWaiting: true);
+        Entry[] others = [.. Enumerable.Range(0, CacheLimits.UnwatchedMax - 1).Select(i => Open(s_refreshed, $"other {i}"))];
+        Assert.Same(used, Open(s_refreshed, "used"));
+        Assert.Equal(CacheLimits.UnwatchedMax + 2, _core.Count);
+
+        Open(s_refreshed, "one more");
+        _core.SetWaiting(watched, isWaiting: false);
+        Assert.Equal(others[..2], others.Where(static entry => entry.IsEnded));
+        Assert.Equal((false, false, false), (watched.IsEnded, simple.IsEnded, used.IsEnded));
+    }
+
+    [Fact]
     public void Simple_entry_honors_max_age_and_ignores_the_index()
     {
         Entry entry = Fetched(s_simple, index: 7);

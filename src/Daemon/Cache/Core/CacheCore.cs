@@ -23,6 +23,9 @@ internal sealed class CacheCore(CacheLimits limits) : SharedQueries<CacheKey, Ca
     /// <summary>The LRU list, most recently requested first.</summary>
     private readonly LinkedList<CacheEntry> _order = [];
 
+    /// <summary>The refreshed entries that no request waits for, most recently used first.</summary>
+    private readonly LinkedList<CacheEntry> _unwatched = [];
+
     /// <summary>The limits, which also apply to existing entries.</summary>
     public CacheLimits Limits { get; set; } = limits;
 
@@ -50,7 +53,16 @@ internal sealed class CacheCore(CacheLimits limits) : SharedQueries<CacheKey, Ca
         }
 
         entry.UsedAt = now;
+        TrackUnwatched(entry);
         return entry;
+    }
+
+    /// <summary>Counts a request that starts or stops waiting for an entry. Such entries do not count as unwatched.</summary>
+    public void SetWaiting(CacheEntry entry, bool isWaiting)
+    {
+        if (isWaiting) entry.BeginWait();
+        else entry.EndWait();
+        TrackUnwatched(entry);
     }
 
     /// <summary>Signals that a request is waiting for the next result. This ends any backoff.</summary>
@@ -117,7 +129,17 @@ internal sealed class CacheCore(CacheLimits limits) : SharedQueries<CacheKey, Ca
     protected override void OnRemoved(CacheEntry query)
     {
         _order.Remove(query.ListNode!);
+        if (query.UnwatchedNode is { List: not null } node) _unwatched.Remove(node);
         Bytes -= query.Bytes;
+    }
+
+    private void TrackUnwatched(CacheEntry entry)
+    {
+        if (!entry.Rules.Refreshes) return;
+        LinkedListNode<CacheEntry> node = entry.UnwatchedNode ??= new(entry);
+        if (node.List is not null) _unwatched.Remove(node);
+        if (entry is { HasWaiters: false, IsEnded: false }) _unwatched.AddFirst(node);
+        if (_unwatched.Count > CacheLimits.UnwatchedMax) _unwatched.Last!.Value.End();
     }
 
     private static bool Next(CacheEntry entry, TimeSpan now, double chance)

@@ -30,6 +30,7 @@ internal abstract class CacheEntry(CacheKey key, CacheRules rules) : SharedQuery
     public FetchPhase Phase { get; internal set; }
 
     internal LinkedListNode<CacheEntry>? ListNode;
+    internal LinkedListNode<CacheEntry>? UnwatchedNode;
     internal FetchBucket Bucket;
 
     internal long Bytes;

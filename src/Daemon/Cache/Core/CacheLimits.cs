@@ -8,5 +8,8 @@ internal readonly record struct CacheLimits(double FetchRate, int FetchBurst, lo
 {
     public const long DefaultBytes = 64 * 1024 * 1024;
 
+    /// <summary>The maximum number of refreshed entries that no request waits for. Each keeps a blocking query open on a server.</summary>
+    public const int UnwatchedMax = 4096;
+
     public static readonly CacheLimits Default = new(double.PositiveInfinity, FetchBurst: 2);
 }
