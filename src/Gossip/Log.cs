@@ -79,6 +79,6 @@ internal static partial class Log
     [LoggerMessage(6516, LogLevel.Error, "memberlist: Gossip node loop failed")]
     public static partial void LoopFailed(ILogger logger, Exception exception);
 
-    [LoggerMessage(6519, LogLevel.Warning, "serf: event queue is full, dropping oldest events: dropped={Count}")]
+    [LoggerMessage(6519, LogLevel.Warning, "serf: event queue is full, dropping oldest user events: dropped={Count}")]
     public static partial void EventsDropped(ILogger logger, long count);
 }

@@ -13,7 +13,13 @@ internal sealed class ServerFinder(ServerList servers, string datacenter, ILogge
     /// <summary>Handles a LAN member event. Does not block.</summary>
     public void OnMemberEvent(MemberEvent memberEvent)
     {
-        if (!ServerTags.TryRead(memberEvent.Member, out ServerTags server)) return;
+        if (!ServerTags.TryRead(memberEvent.Member, out ServerTags server))
+        {
+            // A server has restarted as a client.
+            if (servers.Contains(memberEvent.Member.Name)) servers.Remove(memberEvent.Member.Name);
+            return;
+        }
+
         switch (memberEvent.Kind)
         {
             case MemberEventKind.Join or MemberEventKind.Update when server.Datacenter != datacenter:

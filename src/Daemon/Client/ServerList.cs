@@ -71,6 +71,11 @@ internal sealed class ServerList
     }
 
     /// <summary>Removes a server that left or failed.</summary>
+    public bool Contains(string node)
+    {
+        lock (_gate) return _voters.Any(server => server.Node == node) || _replicas.Any(server => server.Node == node);
+    }
+
     public void Remove(string node)
     {
         lock (_gate) Publish(Without(_voters, node), Without(_replicas, node), _replica);

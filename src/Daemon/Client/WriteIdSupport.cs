@@ -23,12 +23,12 @@ internal sealed class WriteIdSupport(OutdatedServers outdated, string datacenter
     /// <summary>Handles a LAN member event. Does not block.</summary>
     public void OnMemberEvent(MemberEvent memberEvent)
     {
-        if (!ServerTags.TryRead(memberEvent.Member, out ServerTags server) || server.Datacenter != datacenter) return;
+        bool announces = memberEvent.IsPresent && ServerTags.TryRead(memberEvent.Member, out ServerTags server)
+            && server.Datacenter == datacenter && server.ClusterLevel >= WriteId.Level;
         lock (_gate)
         {
-            if (memberEvent.Kind is MemberEventKind.Join or MemberEventKind.Update && server.ClusterLevel >= WriteId.Level)
-                _announcers.Add(server.Name);
-            else _announcers.Remove(server.Name);
+            if (announces) _announcers.Add(memberEvent.Member.Name);
+            else _announcers.Remove(memberEvent.Member.Name);
             _isAnnounced = _announcers.Count > 0;
         }
     }

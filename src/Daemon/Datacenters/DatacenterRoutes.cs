@@ -97,7 +97,7 @@ internal sealed class DatacenterRoutes(
         lock (_gate)
         {
             _datacenters.TryGetValue(server.Datacenter, out DatacenterState? state);
-            if (memberEvent.Kind is MemberEventKind.Join or MemberEventKind.Update)
+            if (memberEvent.IsPresent)
             {
                 if (state is null) _datacenters.Add(server.Datacenter, state = CreateState(server.Datacenter));
                 state.Route.Put(server.RpcAddress, Now);

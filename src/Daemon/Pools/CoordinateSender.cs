@@ -58,7 +58,7 @@ internal sealed class CoordinateSender(
     /// <summary>Sends one coordinate update.</summary>
     internal async Task SendAsync()
     {
-        if (!TryUnderstood(lan.Members, out bool understood, out string problem))
+        if (!TryUnderstood(lan.Members.Servers, out bool understood, out string problem))
         {
             PoolLog.ServersUnclear(logger, problem);
             return;
@@ -88,21 +88,19 @@ internal sealed class CoordinateSender(
     /// Determines whether there is at least one server and all servers support coordinates. Returns false and an error if a server's
     /// version tags are missing or invalid.
     /// </summary>
-    private static bool TryUnderstood(IReadOnlyList<Member> members, out bool understood, out string error)
+    private static bool TryUnderstood(IReadOnlyList<Member> servers, out bool understood, out string error)
     {
         understood = false;
         error = "";
-        int servers = 0, understanding = 0;
-        foreach (Member member in members)
+        int understanding = 0;
+        foreach (Member member in servers)
         {
-            if (member.Tag("role") != "consul") continue;
-            servers++;
             if (!TryVersion(member, "vsn_min", out int min, out error)) return false;
             if (!TryVersion(member, "vsn_max", out int max, out error)) return false;
             if (min <= Version && Version <= max) understanding++;
         }
 
-        understood = servers > 0 && understanding == servers;
+        understood = servers.Count > 0 && understanding == servers.Count;
         return true;
     }
 

@@ -13,15 +13,23 @@ namespace Consul.Fast.Daemon.Pools;
 /// <param name="own">The cluster that this agent's Raft log belongs to.</param>
 /// <param name="allMembers">Returns all members of the pool.</param>
 /// <param name="isWan">Whether this is the WAN pool, which contains the clusters of all datacenters.</param>
-internal sealed class ForeignServerFilter(ClusterIdentity own, Func<IReadOnlyList<Member>> allMembers, ILogger logger, bool isWan = false)
+internal sealed class ForeignServerFilter(ClusterIdentity own, Func<MemberList> allMembers, ILogger logger, bool isWan = false)
 {
     /// <summary>The servers seen in events, and whether each was foreign then.</summary>
     private readonly Dictionary<string, bool> _classified = new(StringComparer.Ordinal);
     private Rule _classifiedBy = Rule.None;
     private volatile View _view = new([], Rule.None, []);
 
-    /// <summary>The members without the foreign servers; the same list until something changes.</summary>
-    public IReadOnlyList<Member> Members => GetView().Ours;
+    /// <summary>The members without the foreign servers.</summary>
+    public MemberList Members
+    {
+        get
+        {
+            MemberList members = allMembers();
+            foreach (Member server in GetView(members).Foreign) members = members.Without(server);
+            return members;
+        }
+    }
 
     /// <summary>Returns why the pool of these members must not be merged with this pool, or null if the merge is allowed.</summary>
     /// <remarks>
@@ -29,7 +37,7 @@ internal sealed class ForeignServerFilter(ClusterIdentity own, Func<IReadOnlyLis
     /// </remarks>
     public string? ValidateMerge(IReadOnlyList<Member> members)
     {
-        string cluster = GetView().Rule.Cluster;
+        string cluster = GetView(allMembers()).Rule.Cluster;
         if (cluster.Length == 0) return null;
         foreach (Member member in members)
         {
@@ -48,13 +56,13 @@ internal sealed class ForeignServerFilter(ClusterIdentity own, Func<IReadOnlyLis
     /// </summary>
     public IReadOnlyList<MemberEvent> Pass(MemberEvent memberEvent)
     {
-        View view = GetView();
-        if (memberEvent.Member.Tag("role") != "consul" && view.Rule == _classifiedBy) return [memberEvent];
+        View view = GetView(allMembers());
+        if (!memberEvent.Member.IsServer && view.Rule == _classifiedBy) return [memberEvent];
         List<MemberEvent> passed = [];
         if (view.Rule != _classifiedBy)
         {
             _classifiedBy = view.Rule;
-            foreach (Member member in view.AllMembers)
+            foreach (Member member in view.Servers)
             {
                 if (member.Name == memberEvent.Member.Name || !_classified.TryGetValue(member.Name, out bool wasForeign)) continue;
                 if (view.Rule.IsForeign(member) != wasForeign) Classify(new MemberEvent(MemberEventKind.Update, member), view.Rule, passed);
@@ -73,7 +81,7 @@ internal sealed class ForeignServerFilter(ClusterIdentity own, Func<IReadOnlyLis
         bool isForeign = rule.IsForeign(member);
         bool isKnown = _classified.TryGetValue(member.Name, out bool wasForeign);
         if (memberEvent.Kind == MemberEventKind.Reap) _classified.Remove(member.Name);
-        else if (member.Tag("role") == "consul") _classified[member.Name] = isForeign;
+        else if (member.IsServer) _classified[member.Name] = isForeign;
         if (!isForeign)
         {
             passed.Add(
@@ -87,17 +95,17 @@ internal sealed class ForeignServerFilter(ClusterIdentity own, Func<IReadOnlyLis
         if (isKnown) passed.Add(memberEvent with { Kind = MemberEventKind.Reap });
     }
 
-    private View GetView()
+    private View GetView(MemberList members)
     {
-        IReadOnlyList<Member> all = allMembers();
+        IReadOnlyList<Member> servers = members.Servers;
         string id = own.Id;
         View view = _view;
-        if (ReferenceEquals(view.AllMembers, all) && view.Rule.Own == id && ReferenceEquals(view.Rule.Known, own.Known.Ids)) return view;
-        Member[] tagged = [.. all.Where(static member => GetCluster(member).Length > 0)];
+        if (ReferenceEquals(view.Servers, servers) && view.Rule.Own == id && ReferenceEquals(view.Rule.Known, own.Known.Ids)) return view;
+        Member[] tagged = [.. servers.Where(static member => GetCluster(member).Length > 0)];
         foreach (Member server in tagged) own.Known.Observe(GetCluster(server));
         var rule = new Rule(id, isWan ? "" : id, own.Known.Ids);
         if (!isWan && id.Length == 0) rule = rule with { Cluster = ChooseCluster(tagged, rule, view.Rule.Cluster) };
-        return _view = new View(all, rule, tagged.Any(rule.IsForeign) ? [.. all.Where(member => !rule.IsForeign(member))] : all);
+        return _view = new View(servers, rule, [.. tagged.Where(rule.IsForeign)]);
     }
 
     /// <summary>
@@ -129,5 +137,5 @@ internal sealed class ForeignServerFilter(ClusterIdentity own, Func<IReadOnlyLis
             && ((Cluster.Length > 0 && other != Cluster) || IsSuperseded(other));
     }
 
-    private sealed record View(IReadOnlyList<Member> AllMembers, Rule Rule, IReadOnlyList<Member> Ours);
+    private sealed record View(IReadOnlyList<Member> Servers, Rule Rule, Member[] Foreign);
 }

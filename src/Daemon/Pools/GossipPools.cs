@@ -231,7 +231,7 @@ internal sealed class GossipPools : IAsyncDisposable
     {
         PoolLog.ForceLeaving(_logger, node);
         if ((wan ? _wan : _lan) is not { } pool) return "agent: This agent is not in the WAN pool: query a server";
-        if (!pool.Members.Any(member => member.Name == node)) return $"agent: No node found with name '{node}'";
+        if (pool.Members.Find(node) is null) return $"agent: No node found with name '{node}'";
         string? error = await ForceLeave.AnnounceAsync(pool, wan ? null : _wan, _config.Node.Datacenter, node, prune);
         if (error is not null) PoolLog.NotRemoved(_logger, node, error);
         return error;

@@ -15,15 +15,15 @@ namespace Consul.Fast.Daemon.Pools;
 internal sealed class LocalPool(Member self, Keyring? keyring, ForeignServerFilter? border = null) : IGossipPool, IAsyncDisposable
 {
     private readonly Channel<PoolEvent> _none = Channel.CreateBounded<PoolEvent>(1);
-    private volatile IReadOnlyList<Member> _selfOnly = [self];
+    private volatile MemberList _selfOnly = [self];
     private volatile GossipNode? _node;
 
     public Member Local => _node?.Local ?? _selfOnly[0];
 
-    public IReadOnlyList<Member> Members => border?.Members ?? AllMembers;
+    public MemberList Members => border?.Members ?? AllMembers;
 
     /// <summary>All members, including the servers of other clusters.</summary>
-    public IReadOnlyList<Member> AllMembers => _node?.Members ?? _selfOnly;
+    public MemberList AllMembers => _node?.Members ?? _selfOnly;
 
     public ChannelReader<PoolEvent> Events => _node?.Events ?? _none.Reader;
 

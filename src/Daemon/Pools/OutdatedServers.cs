@@ -36,12 +36,12 @@ internal sealed class OutdatedServers
     /// <summary>Handles a member event of either pool. Does not block.</summary>
     public void OnMemberEvent(MemberEvent memberEvent)
     {
-        if (!ServerTags.TryRead(memberEvent.Member, out ServerTags server)) return;
-        bool isOutdated = memberEvent.Kind is MemberEventKind.Join or MemberEventKind.Update && server.Level < HighestSentLevel;
-        if (server.ClusterLevel >= WriteId.Level) _datacentersWithKeys[server.Datacenter] = true;
+        bool isServer = ServerTags.TryRead(memberEvent.Member, out ServerTags server);
+        bool isOutdated = isServer && memberEvent.IsPresent && server.Level < HighestSentLevel;
+        if (isServer && server.ClusterLevel >= WriteId.Level) _datacentersWithKeys[server.Datacenter] = true;
         lock (_gate)
         {
-            IEnumerable<ServerTags> others = _servers.Where(other => other.Name != server.Name);
+            IEnumerable<ServerTags> others = _servers.Where(other => other.Name != memberEvent.Member.Name);
             _servers = isOutdated ? [.. others, server] : [.. others];
         }
     }

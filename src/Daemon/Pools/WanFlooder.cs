@@ -59,8 +59,8 @@ internal sealed class WanFlooder(IGossipPool lan, IGossipPool wan, string datace
             while (true)
             {
                 await WaitAsync(stop);
-                foreach (JoinAddress address in Missing(lan.Members, wan.Members, datacenter)) await JoinAsync(address);
-                foreach (ServerTags server in _namesakes.Find(lan.Members, wan.Members, time.GetElapsedTime(_start)))
+                foreach (JoinAddress address in Missing(lan.Members.Servers, wan.Members, datacenter)) await JoinAsync(address);
+                foreach (ServerTags server in _namesakes.Find(lan.Members.Servers, wan.Members, time.GetElapsedTime(_start)))
                     PoolLog.DuplicateServerName(logger, server.ToString(), datacenter);
             }
         }

@@ -111,7 +111,7 @@ internal sealed class Bootstrapper(
     private List<ServerTags>? Candidates()
     {
         var servers = new List<ServerTags>();
-        foreach (Member member in pool.Members)
+        foreach (Member member in pool.Members.Servers)
         {
             if (!ServerTags.TryRead(member, out ServerTags server)) continue;
             if (server.Datacenter != settings.Datacenter)

@@ -86,7 +86,7 @@ internal sealed class ServerContext(
     /// </summary>
     private ServerTags? FindDeparted(string raftId)
     {
-        foreach (Member member in agent.Lan.Members)
+        foreach (Member member in agent.Lan.Members.Servers)
         {
             if (ServerTags.TryRead(member, out ServerTags server) && server.Id == raftId) return server;
         }

@@ -123,7 +123,7 @@ internal sealed class ServerGauges : IDisposable
         foreach ((string kind, int count) in state.MeshInstances) _meshInstances[kind].Record(count);
         foreach ((string kind, UsageGauge gauge) in _configEntries) gauge.Record(state.ConfigEntries(kind, watches: null).Value.Count);
         _clients.Record(_members.Members.Count(static member => IsAlive(member, "node")));
-        _servers.Record(_members.Members.Count(static member => IsAlive(member, "consul")));
+        _servers.Record(_members.Members.Servers.Count(static member => IsAlive(member, "consul")));
         _certificates.Report(_members.Members, _server.Time.GetUtcNow());
     }
 

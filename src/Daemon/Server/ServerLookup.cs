@@ -46,7 +46,7 @@ internal sealed class ServerLookup(string datacenter)
         lock (_gate)
         {
             _byName.Clear();
-            foreach (Member member in pool.Members) Put(member);
+            foreach (Member member in pool.Members.Servers) Put(member);
             _known = Snapshot.Create(_byName.Values);
         }
 

@@ -54,6 +54,7 @@ internal sealed class ServerNode : IAgentRole
     private static readonly TimeSpan CoordinatePeriod = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan CoordinatePeriodDev = TimeSpan.FromMilliseconds(100);
 
+    private readonly HeaderMatchSupport _headerMatches = new();
     private readonly ServerContext _server;
     private readonly ServerAcl _acl;
     private readonly ServerMesh _mesh;
@@ -86,6 +87,7 @@ internal sealed class ServerNode : IAgentRole
         var rpc = RpcContext.Create(server);
         var methods = new MethodTable(server.Tokens, loggers.CreateLogger("agent.server.acl"));
 
+        _headerMatches.AddTo(methods);
         var acl = ServerAcl.Create(rpc, methods);
         var mesh = ServerMesh.Create(rpc, methods, acl.Failures);
         var federation = ServerFederation.Create(rpc, methods, acl.Failures);
@@ -220,12 +222,13 @@ internal sealed class ServerNode : IAgentRole
     {
         Network.Servers.OnMemberEvent(memberEvent);
         Network.Outdated.OnMemberEvent(memberEvent);
+        _headerMatches.OnMemberEvent(memberEvent);
         if (ServerTags.TryRead(memberEvent.Member, out ServerTags server) && server.Segment.Length == 0)
         {
             if (memberEvent.Kind == MemberEventKind.Join) ServerLog.LanServerAdded(Logger, server.ToString());
             else if (memberEvent.Kind == MemberEventKind.Update) ServerLog.LanServerUpdated(Logger, server.ToString());
             else ServerLog.LanServerRemoved(Logger, server.ToString());
-            if (memberEvent.Kind is MemberEventKind.Join or MemberEventKind.Update) OnServerUpdate(memberEvent.Member, server);
+            if (memberEvent.IsPresent) OnServerUpdate(memberEvent.Member, server);
             else if (NewerConsul.Check(server) is not null) _bootstrapper?.OnServerUpdate();
             _leadership.Guard.OnServerEvent();
         }
@@ -342,7 +345,6 @@ internal sealed class ServerNode : IAgentRole
             coordinates, server.Network.WanMap,
             request => rpc.Others.CallAsync(PreparedQueryMethods.ExecuteRemote, request, request.Datacenter), agent.Loggers);
         new UsageService(server, rpc.Queries, rpc.Others, server.Logger).AddTo(methods);
-        new HeaderMatchSupport(() => agent.Lan.Members).AddTo(methods);
         return (keyrings, coordinates);
     }
 

@@ -109,8 +109,8 @@ internal sealed partial class GossipCore
     }
 
     /// <summary>
-    /// Returns the local state to send in a push/pull started by either side. The result references the buffer and the core's memory, so
-    /// encode it before the next input.
+    /// Returns the local state to send in a push/pull started by either side. The result is valid until the buffer is reused; later
+    /// inputs do not change it.
     /// </summary>
     /// <param name="isJoin">The join flag of the push/pull, as set by the side that started it.</param>
     public PushPullState LocalState(PushPullBuffer buffer, bool isJoin)

@@ -7,5 +7,5 @@ public interface IMembership
     Member Local { get; }
 
     /// <summary>All members, including the local one. Each change produces a new list.</summary>
-    IReadOnlyList<Member> Members { get; }
+    MemberList Members { get; }
 }

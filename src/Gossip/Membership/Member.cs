@@ -21,12 +21,16 @@ public sealed record Member(
     /// <summary>The Serf (delegate) protocol versions that the member supports and uses.</summary>
     public ProtocolVersions Delegate { get; init; } = ProtocolVersions.Events;
 
+    /// <summary>Whether the member announces the role of a Consul server.</summary>
+    public bool IsServer => Tag("role") == "consul";
+
     /// <summary>Returns the value of a tag, or an empty string if the member has no such tag.</summary>
     public string Tag(string name)
     {
-        foreach ((string key, string value) in Tags)
+        // An enumerator would be allocated for every lookup.
+        for (int i = 0; i < Tags.Count; i++)
         {
-            if (key == name) return value;
+            if (Tags[i].Key == name) return Tags[i].Value;
         }
 
         return "";

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Collections.Immutable;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
@@ -30,7 +29,6 @@ public sealed class GossipNode : IGossipPool, IAsyncDisposable
     private readonly TcpAcceptor _acceptor;
     private readonly GossipNodeOptions _options;
     private readonly ILogger _logger;
-    private MemberList _list = new(ImmutableDictionary<string, Member>.Empty, []);
     private int _disposed;
 
     private GossipNode(GossipNodeOptions options, NodeLoop loop, TcpAcceptor acceptor, IPEndPoint advertised, ILogger logger)
@@ -50,20 +48,9 @@ public sealed class GossipNode : IGossipPool, IAsyncDisposable
     /// <summary>Completes when the attempt to rejoin the members in the snapshot has ended, with any result.</summary>
     public Task Rejoining { get; private set; } = Task.CompletedTask;
 
-    public Member Local => _loop.Members[_options.Name];
+    public Member Local => Members.Find(_options.Name)!;
 
-    public IReadOnlyList<Member> Members
-    {
-        get
-        {
-            ImmutableDictionary<string, Member> members = _loop.Members;
-            MemberList list = Volatile.Read(ref _list);
-            if (list.Source == members) return list.Items;
-            list = new MemberList(members, [.. members.Values.OrderBy(static member => member.Name, StringComparer.Ordinal)]);
-            Volatile.Write(ref _list, list);
-            return list.Items;
-        }
-    }
+    public MemberList Members => _loop.Members;
 
     public ChannelReader<PoolEvent> Events => _loop.Events;
 
@@ -297,6 +284,4 @@ public sealed class GossipNode : IGossipPool, IAsyncDisposable
             // The node was stopped during the rejoin.
         }
     }
-
-    private sealed record MemberList(ImmutableDictionary<string, Member> Source, IReadOnlyList<Member> Items);
 }

@@ -57,7 +57,7 @@ public sealed record GossipNodeOptions
     /// <summary>Whether to rejoin the members in the snapshot even after a graceful leave.</summary>
     public bool RejoinAfterLeave { get; init; }
 
-    /// <summary>Maximum number of unread events. Beyond this, the oldest are dropped.</summary>
+    /// <summary>The number of unread events beyond which each member's events are merged, and the oldest user events dropped.</summary>
     public int EventsMax { get; init; } = 4096;
 
     /// <summary>Maximum open streams per source address; 0 for no limit.</summary>

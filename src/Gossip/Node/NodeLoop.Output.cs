@@ -1,5 +1,4 @@
 using System.Net;
-using System.Numerics;
 using System.Text;
 using System.Threading.Channels;
 using Consul.Fast.Gossip.Core;
@@ -15,16 +14,15 @@ namespace Consul.Fast.Gossip.Node;
 // Implements the core's outputs. These are called from inside the core, so they must not call back into it.
 internal sealed partial class NodeLoop : IGossipOutput
 {
-    private readonly Channel<PoolEvent> _events;
+    private readonly PoolEventQueue _events;
     private readonly Queue<(QueryId Id, KeyOperation Operation, byte[] Key)> _keyQueries = new();
     private readonly Dictionary<long, TaskCompletionSource<Completion>> _commands = [];
     private readonly Dictionary<long, TaskCompletionSource<KeyCollection?>> _keyRuns = [];
     private readonly Dictionary<QueryId, PoolQuery> _queries = [];
     private PacketHead _head;
     private uint _pingSeqNo;
-    private long _eventsDropped;
 
-    public ChannelReader<PoolEvent> Events => _events.Reader;
+    public ChannelReader<PoolEvent> Events => _events;
 
     void IGossipOutput.BeginPacket(in PacketHead head)
     {
@@ -81,16 +79,14 @@ internal sealed partial class NodeLoop : IGossipOutput
 
     void IGossipOutput.StatusChanged(in MemberView member)
     {
-        if (!Members.TryGetValue(Text(member.Name), out Member? known)) return;
-        Members = Members.SetItem(known.Name, known with { Status = member.Status });
+        if (Members.Find(Text(member.Name)) is { } known) Members = Members.With(known with { Status = member.Status });
     }
 
     void IGossipOutput.Member(in MemberNotice notice)
     {
         Member member = MemberConversion.From(notice.Member);
-        bool hasMoved = Members.TryGetValue(member.Name, out Member? known)
-            && (known.Port != member.Port || !known.Address.Equals(member.Address));
-        Members = notice.Change == MemberChange.Reap ? Members.Remove(member.Name) : Members.SetItem(member.Name, member);
+        bool hasMoved = Members.Find(member.Name) is { } known && (known.Port != member.Port || !known.Address.Equals(member.Address));
+        Members = notice.Change == MemberChange.Reap ? Members.Without(member) : Members.With(member);
         IPEndPoint address = new(member.Address, member.Port);
         switch (notice.Change)
         {
@@ -115,16 +111,16 @@ internal sealed partial class NodeLoop : IGossipOutput
                 break;
         }
 
-        _events.Writer.TryWrite(new MemberEvent((MemberEventKind)notice.Change, member));
+        _events.Add(new MemberEvent((MemberEventKind)notice.Change, member));
     }
 
-    void IGossipOutput.UserEvent(in SerfUserEvent message) => _events.Writer.TryWrite(
+    void IGossipOutput.UserEvent(in SerfUserEvent message) => _events.Add(
         new UserPoolEvent(message.LTime, Text(message.Name), message.Payload.ToArray(), message.CC));
 
     void IGossipOutput.Query(in IncomingQuery query)
     {
         QueryId id = query.Id;
-        _events.Writer.TryWrite(new QueryPoolEvent(id.LTime, Text(query.Name), query.Payload.ToArray(), Text(query.SourceNode))
+        _events.Add(new QueryPoolEvent(id.LTime, Text(query.Name), query.Payload.ToArray(), Text(query.SourceNode))
         {
             Responder = payload => OnLoop(() => _core.Respond(Now, id, payload) switch
             {
@@ -176,7 +172,7 @@ internal sealed partial class NodeLoop : IGossipOutput
     private void ReportConflict(in Warning conflict)
     {
         string name = Text(conflict.Node);
-        if (!Members.TryGetValue(name, out Member? known)) return;
+        if (Members.Find(name) is not { } known) return;
         IPEndPoint mine = new(known.Address, known.Port);
         string theirs = conflict.Address.ToString();
         Log.AddressConflict(_logger, name, mine, theirs, (int)conflict.State);
@@ -187,15 +183,8 @@ internal sealed partial class NodeLoop : IGossipOutput
     void IGossipOutput.NameConflictLost()
     {
         Log.NameLost(_logger, _options.Name);
-        _events.Writer.TryWrite(new NameLostEvent());
+        _events.Add(new NameLostEvent());
     }
 
     private static string Text(ReadOnlyMemory<byte> bytes) => Encoding.UTF8.GetString(bytes.Span);
-
-    /// <summary>Counts an event dropped because the reader is too slow. Logs each time the count doubles.</summary>
-    private void OnEventDropped()
-    {
-        long dropped = Interlocked.Increment(ref _eventsDropped);
-        if (BitOperations.IsPow2(dropped)) Log.EventsDropped(_logger, dropped);
-    }
 }

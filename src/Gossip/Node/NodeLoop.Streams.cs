@@ -48,7 +48,9 @@ internal sealed partial class NodeLoop
     {
         try
         {
-            return Interlocked.Increment(ref _pushPulls) < PushPullsMax ? await OnLoop(() => ServePushPull(reader, from)) : null;
+            if (Interlocked.Increment(ref _pushPulls) >= PushPullsMax) return null;
+            if (!PushPullDecoder.TryDecode(reader.Message, new DecodeScratch(), out PushPullState state)) return null;
+            return await await OnLoop(() => _stateEncoder.EncodeAsync(state.IsJoin, isReply: true, () => MergeRequest(state, from)));
         }
         finally
         {
@@ -70,13 +72,10 @@ internal sealed partial class NodeLoop
         }
     }
 
-    private byte[]? ServePushPull(StreamMessageReader reader, IPEndPoint from)
+    private void MergeRequest(in PushPullState state, IPEndPoint from)
     {
-        if (!PushPullDecoder.TryDecode(reader.Message, _scratch, out PushPullState state)) return null;
-        byte[] own = _streamWriter.Write(_core.LocalState(_state, state.IsJoin), isReply: true).ToArray();
         _mergingFrom = from;
         _core.OnPushPullRequest(Now, state);
-        return own;
     }
 
     /// <summary>Runs an outgoing stream to completion and passes the result to the core. Never throws.</summary>
@@ -110,7 +109,7 @@ internal sealed partial class NodeLoop
         {
             string path = $"tcp {connection.LocalEndPoint}->{connection.RemoteEndPoint}";
             limit.CancelAfter(stream.Timeout);
-            byte[] request = await OnLoop(() => stream.Kind == StreamKind.Ping ? stream.Request : EncodePushPull(stream));
+            byte[] request = stream.Kind == StreamKind.Ping ? stream.Request : await await OnLoop(() => EncodePushPullAsync(stream));
             using GossipCipher? cipher = NewCipher();
             using StreamMessageReader reader = new(_wire, cipher, isReply: true);
             string action = "write";
@@ -137,11 +136,9 @@ internal sealed partial class NodeLoop
         }
     }
 
-    private byte[] EncodePushPull(OutgoingStream stream)
-    {
-        PushPullState state = stream.IsPullOnly ? new(stream.IsJoin, default, false, default) : _core.LocalState(_state, stream.IsJoin);
-        return _streamWriter.Write(state, isReply: false).ToArray();
-    }
+    private Task<byte[]> EncodePushPullAsync(OutgoingStream stream) => stream.IsPullOnly
+        ? Task.FromResult(_streamWriter.Write(new PushPullState(stream.IsJoin, default, false, default), isReply: false).ToArray())
+        : _stateEncoder.EncodeAsync(stream.IsJoin, isReply: false);
 
     /// <returns>An error message, or null on success.</returns>
     private string? Take(OutgoingStream stream, StreamMessageReader reader)

@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-using System.Threading.Channels;
 using Consul.Fast.Gossip.Core;
 using Consul.Fast.Gossip.Core.Messages;
 using Consul.Fast.Gossip.Core.Options;
@@ -43,7 +41,7 @@ internal sealed partial class NodeLoop : IThreadPoolWorkItem, IAsyncDisposable
     private readonly StreamMessageWriter _streamWriter;
     private readonly PacketSender _sender;
     private readonly DecodeScratch _scratch = new();
-    private readonly PushPullBuffer _state = new();
+    private readonly StateEncoder _stateEncoder;
     private readonly GossipCore _core;
     private readonly LoopInbox _inbox;
     private readonly PoolPolicy _policy;
@@ -63,7 +61,7 @@ internal sealed partial class NodeLoop : IThreadPoolWorkItem, IAsyncDisposable
     private int _runState;
     private int _disposed;
     private volatile bool _stopped;
-    private ImmutableDictionary<string, Member> _members = ImmutableDictionary<string, Member>.Empty;
+    private MemberList _members = [];
 
     public NodeLoop(GossipNodeOptions options, GossipCoreSettings settings, IDatagramEndpoint endpoint, Snapshot? snapshot, ILogger logger)
     {
@@ -88,13 +86,12 @@ internal sealed partial class NodeLoop : IThreadPoolWorkItem, IAsyncDisposable
         _streamWriter = new StreamMessageWriter(_wire, _cipher);
         _sender = new PacketSender(endpoint, _wake);
         _dialer = new TcpDialer(pool: PinnedBlockPool.Small) { Network = options.Network, Timeout = options.Swim.StreamTimeout };
-        _events = Channel.CreateBounded<PoolEvent>(
-            new BoundedChannelOptions(options.EventsMax) { FullMode = BoundedChannelFullMode.DropOldest },
-            _ => OnEventDropped());
+        _events = new PoolEventQueue(options.EventsMax, logger);
         _core = new GossipCore(settings, GossipCodec.Instance, _policy, this)
         {
             PacketOverhead = _wire.PacketOverhead,
         };
+        _stateEncoder = new StateEncoder(_core, _inbox, _wire);
         _entry = new LoopCall<bool>(Enter);
         _poller = new SocketPoller("gossip");
         _timer = _poller.CreateTimer(OnTimer, _time);
@@ -104,8 +101,8 @@ internal sealed partial class NodeLoop : IThreadPoolWorkItem, IAsyncDisposable
 
     public TimeSpan Now => _time.GetElapsedTime(_start);
 
-    /// <summary>All members by name, as of the last change. Safe to read from any thread.</summary>
-    public ImmutableDictionary<string, Member> Members
+    /// <summary>All members, as of the last change. Safe to read from any thread.</summary>
+    public MemberList Members
     {
         get => Volatile.Read(ref _members);
         private set => Volatile.Write(ref _members, value);
@@ -165,7 +162,7 @@ internal sealed partial class NodeLoop : IThreadPoolWorkItem, IAsyncDisposable
         _sender.Dispose();
         if (_snapshot is not null) await _snapshot.DisposeAsync();
         _cipher?.Dispose();
-        _events.Writer.TryComplete();
+        _events.Complete();
     }
 
     public GossipCipher? NewCipher() => _wire.Keyring is { } keyring ? new GossipCipher(keyring) : null;
@@ -175,6 +172,7 @@ internal sealed partial class NodeLoop : IThreadPoolWorkItem, IAsyncDisposable
         _stopped = true;
         _sender.Flush();
         CancelAll();
+        _stateEncoder.Cancel();
         return true;
     }
 

@@ -2,7 +2,7 @@ using Consul.Fast.Gossip.Membership;
 
 namespace Consul.Fast.Gossip.Node;
 
-/// <summary>A pool event. Events are delivered in the order in which the local node observed them.</summary>
+/// <summary>A pool event. The events of one member, and all user events, are delivered in the order in which they happened.</summary>
 public abstract record PoolEvent;
 
 public enum MemberEventKind
@@ -16,8 +16,15 @@ public enum MemberEventKind
     Reap,
 }
 
+/// <summary>
+/// A change of a member. A reader that falls behind may receive only a member's latest event, so it must not rely on the earlier ones.
+/// </summary>
 /// <param name="Member">The member's state after the event.</param>
-public sealed record MemberEvent(MemberEventKind Kind, Member Member) : PoolEvent;
+public sealed record MemberEvent(MemberEventKind Kind, Member Member) : PoolEvent
+{
+    /// <summary>False if the member has failed, has left or was reaped.</summary>
+    public bool IsPresent => Kind is MemberEventKind.Join or MemberEventKind.Update;
+}
 
 /// <param name="LTime">Lamport time.</param>
 /// <param name="CanCoalesce">Whether a newer event with the same name may replace older ones.</param>

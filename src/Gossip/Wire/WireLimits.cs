@@ -12,8 +12,14 @@ internal static class WireLimits
     /// <summary>Maximum nesting depth of compound and compressed messages. Peers use two levels.</summary>
     public const int DatagramDepthMax = 4;
 
-    /// <summary>Maximum size of a stream message, both before and after decompression. Peers reject larger encrypted messages.</summary>
+    /// <summary>Maximum size of a stream message on the wire. Peers reject larger encrypted messages.</summary>
     public const int StreamBytesMax = 20 * 1024 * 1024;
+
+    /// <summary>
+    /// How many times its size on the wire a stream message may expand to, where that exceeds <see cref="StreamBytesMax"/>. The state of
+    /// 50,000 members does, and compresses to about a quarter.
+    /// </summary>
+    public const int StreamExpansionMax = 8;
 
     /// <summary>Maximum entries in each push/pull list: nodes, member status times and left members.</summary>
     public const int MembersMax = 1 << 19;

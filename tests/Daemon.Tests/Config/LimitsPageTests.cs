@@ -105,6 +105,7 @@ public sealed partial class LimitsPageTests
     [InlineData("Raft entry", "Chunking.EntryMax")]
     [InlineData("Raft command", "Chunking.CommandMax")]
     [InlineData("entries per AppendEntries", "RaftWire.EntriesMax")]
+    [InlineData("`?cached` results", "CacheLimits.UnwatchedMax")]
     [InlineData("gossip state exchange", "WireLimits.StreamBytesMax")]
     [InlineData("gossip tags", "Alive.MetaMax")]
     [InlineData("concurrent host name lookups", "NameResolver.WaitingMax")]

@@ -87,11 +87,11 @@ internal sealed class AutopilotFixture : IMembership, IAsyncDisposable
 
     public Member Local => Members[0];
 
-    public IReadOnlyList<Member> Members
+    public MemberList Members
     {
         get
         {
-            lock (_gate) return [.. _members.Values.OrderBy(static m => m.Name)];
+            lock (_gate) return [.. _members.Values];
         }
     }
 

@@ -2,6 +2,7 @@ using System.Net;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Server;
 using Consul.Fast.Daemon.Server.Leader;
+using Consul.Fast.Daemon.Tests.Pools;
 using Consul.Fast.Daemon.Tests.Server;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Net.Timers;
@@ -104,10 +105,10 @@ public sealed class LeaderRoutineTests : IDisposable
     {
         MemberReconciler reconciler = Reconciler(Server("n1", MemberStatus.Alive), Server("n2", MemberStatus.Alive));
         await reconciler.ReconcileAsync();
-        await reconciler.ReconcileAsync(Server("n2", MemberStatus.Leaving), isReap: false);
+        await reconciler.ReconcileAsync([new ChangedMember(Server("n2", MemberStatus.Leaving), IsReap: false)]);
         Assert.NotNull(_store.Current.FindNode("n2"));
-        await reconciler.ReconcileAsync(Server("n2", status), isReap);
-        await reconciler.ReconcileAsync(Server("n1", status), isReap);
+        await reconciler.ReconcileAsync([new ChangedMember(Server("n2", status), isReap)]);
+        await reconciler.ReconcileAsync([new ChangedMember(Server("n1", status), isReap)]);
         Assert.Null(_store.Current.FindNode("n2"));
         Assert.NotNull(_store.Current.FindNode("n1"));
     }
@@ -140,6 +141,46 @@ public sealed class LeaderRoutineTests : IDisposable
         loop.OnMemberChanged(Server("n2", MemberStatus.Failed), isReap: true);
         await Until.True(() => _store.Current.FindNode("n2") is null);
         Assert.Equal(1, elected);
+    }
+
+    [Fact]
+    public async Task Loop_reconciles_every_change_of_a_burst()
+    {
+        await using LeaderLoop loop = Loop();
+        loop.Start();
+        await Until.True(() => loop.ConsistentReadReady && _store.Current.FindNode("n1") is not null);
+        Member[] clients = [.. Enumerable.Range(0, 5000).Select(static i => TestMembers.ClientMember($"c{i}", ("id", "")))];
+
+        foreach (Member client in clients) loop.OnMemberChanged(client, isReap: false);
+        await Until.True(() => _store.Current.CountChecks().Passing == clients.Length + 1);
+        foreach (Member client in clients) loop.OnMemberChanged(client with { Status = MemberStatus.Failed }, isReap: false);
+        await Until.True(() => _store.Current.CountChecks().Critical == clients.Length);
+    }
+
+    [Fact]
+    public async Task Node_updates_overlap_unless_they_share_a_name_or_an_ID()
+    {
+        var updates = new NodeUpdates(CancellationToken.None);
+        var commits = new List<TaskCompletionSource>();
+        await updates.StartAsync("old", "id-1", Propose);
+        await updates.StartAsync("a", "", Propose);
+        await updates.StartAsync("b", "", Propose);
+
+        foreach ((string name, string id) in new[] { ("renamed", "ID-1"), ("RENAMED", "id-2") })
+        {
+            int before = commits.Count;
+            Task started = updates.StartAsync(name, id, Propose).AsTask();
+            Assert.Equal(before, commits.Count);
+            foreach (TaskCompletionSource commit in commits.ToArray()) commit.TrySetResult();
+            await started.WaitAsync(Until.Deadline);
+            Assert.Equal(before + 1, commits.Count);
+        }
+
+        ValueTask Propose()
+        {
+            commits.Add(new TaskCompletionSource());
+            return new ValueTask(commits[^1].Task);
+        }
     }
 
     [Fact]
@@ -246,6 +287,6 @@ public sealed class LeaderRoutineTests : IDisposable
     {
         public Member Local => members[0];
 
-        public IReadOnlyList<Member> Members => members;
+        public MemberList Members => [.. members];
     }
 }

@@ -10,6 +10,7 @@ using Consul.Fast.Daemon.Tests.Pools;
 using Consul.Fast.Daemon.Tests.Server;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Gossip.Membership;
+using Consul.Fast.Gossip.Node;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.Records;
@@ -71,15 +72,20 @@ public sealed class MoveFrom121Tests
     public async Task Header_matches_reach_only_agents_that_are_known_to_enforce_them(string caller, bool isEnforced, params string[] agents)
     {
         await using TestServer server = await RestoreAsync("1.21");
-        IReadOnlyList<Member> members = [];
-        var support = new HeaderMatchSupport(() => members);
+        var support = new HeaderMatchSupport();
         Assert.Equal(SourceIntention.Deny, (await MatchAsync()).Action);
-        members =
+        Member[] members =
         [
             .. agents.Select(static agent => agent.Split(' ')).Select(static (agent, i) => new Member(
                 $"c{i}", IPAddress.Parse("10.0.0.1"), 8301 + i, [new("build", agent[1] + ":abc"), new("role", agent[0])],
                 agent.Length > 2 ? MemberStatus.Left : MemberStatus.Alive)),
         ];
+        foreach (Member member in members)
+        {
+            support.OnMemberEvent(new MemberEvent(MemberEventKind.Join, member with { Status = MemberStatus.Alive }));
+            support.OnMemberEvent(new MemberEvent(member.Status == MemberStatus.Left ? MemberEventKind.Leave : MemberEventKind.Update, member));
+        }
+
         Intention intention = await MatchAsync();
         Assert.Equal(isEnforced ? ("", "guest") : ("deny", null), (intention.Action, intention.Permissions?[0].Http!.Header![0].Contains));
 

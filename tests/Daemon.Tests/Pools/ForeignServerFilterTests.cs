@@ -14,7 +14,7 @@ public sealed class ForeignServerFilterTests
     private readonly LogLines _log = new();
     private readonly ClusterIdentity _own;
     private readonly ForeignServerFilter _border;
-    private IReadOnlyList<Member> _pool = [];
+    private MemberList _pool = [];
 
     public ForeignServerFilterTests()
     {
@@ -119,7 +119,7 @@ public sealed class ForeignServerFilterTests
         _pool = [Create("me.dc1", Ours), Create("s1.dc2", Theirs), Create(
             "s3.dc2", ClusterId.CreateSuccessor(Theirs)), ServerMember("consul.dc3")];
         var wan = new ForeignServerFilter(_own, () => _pool, _log, isWan: true);
-        Assert.Equal(["me.dc1", "s3.dc2", "consul.dc3"], wan.Members.Select(static member => member.Name));
+        Assert.Equal(["consul.dc3", "me.dc1", "s3.dc2"], wan.Members.Select(static member => member.Name));
     }
 
     private static Member Create(string name, string cluster) => ServerMember(name, (ServerTags.ClusterTag, cluster));

@@ -29,7 +29,7 @@ internal sealed class JoinablePool(params int[] open) : IGossipPool
 
     public Member Local { get; } = new("n1", IPAddress.Loopback, 8301, [], MemberStatus.Alive);
 
-    public IReadOnlyList<Member> Members => [Local];
+    public MemberList Members => [Local];
 
     public ChannelReader<PoolEvent> Events => throw new NotSupportedException();
 

@@ -36,6 +36,20 @@ public sealed class PoolListenerTests
     }
 
     [Fact]
+    public void Server_that_has_become_a_client_is_forgotten_without_an_event_for_its_departure()
+    {
+        var servers = new ServerList();
+        var finder = new ServerFinder(servers, "dc1", NullLogger.Instance);
+        var outdated = new OutdatedServers();
+        foreach (Member member in (Member[])[ServerMember("n1"), ClientMember("n1")])
+        {
+            finder.OnMemberEvent(new MemberEvent(MemberEventKind.Join, member));
+            outdated.OnMemberEvent(new MemberEvent(MemberEventKind.Join, member));
+            Assert.Equal(member.IsServer ? (1, false) : (0, true), (servers.Count, outdated.AllAccept(level: 1, "dc1")));
+        }
+    }
+
+    [Fact]
     public void Events_are_dispatched_by_name()
     {
         var events = new ConsulEvents(NullLogger.Instance);
@@ -81,6 +95,6 @@ public sealed class PoolListenerTests
     {
         public Member Local => members[0];
 
-        public IReadOnlyList<Member> Members => members;
+        public MemberList Members => [.. members];
     }
 }

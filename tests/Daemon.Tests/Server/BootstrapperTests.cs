@@ -47,7 +47,7 @@ public sealed class BootstrapperTests : AsyncDisposableTest
         _pool.Members = [.. _pool.Members, Expecting("s3")];
         bootstrapper.OnServerUpdate();
         Assert.Equal(
-            [("s1-id", Suffrage.Voter), ("s2-id", Suffrage.Voter), ("r1-id", Suffrage.NonVoter), ("s3-id", Suffrage.Voter)],
+            [("r1-id", Suffrage.NonVoter), ("s1-id", Suffrage.Voter), ("s2-id", Suffrage.Voter), ("s3-id", Suffrage.Voter)],
             (await Founded()).Servers.Select(static s => (s.Id, s.Suffrage)));
     }
 

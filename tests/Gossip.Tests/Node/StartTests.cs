@@ -32,7 +32,7 @@ public sealed class StartTests
             return true;
         }), "start");
         await Until.True(() => loop.Members.Count == 2, "two members");
-        Assert.Equal(["other", "self"], loop.Members.Keys.Order(StringComparer.Ordinal));
+        Assert.Equal(["other", "self"], loop.Members.Select(static member => member.Name));
     }
 
     private static byte[] CreateAliveMessage(string name, IPEndPoint address)

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Text;
 using Consul.Fast.Gossip.Core.Messages;
 using Consul.Fast.Gossip.Wire;
@@ -116,6 +117,23 @@ public sealed class StreamTests
         using StreamMessageReader reader = new(settings, cipher, isReply: false);
         Assert.Equal(StreamStatus.NeedMore, reader.Append(Convert.FromHexString(hex)));
         Assert.Equal(expected, reader.End().ToString());
+    }
+
+    [Fact]
+    public void The_state_of_a_large_pool_may_expand_beyond_the_limit_on_the_wire()
+    {
+        byte[] sharedTags = new byte[400];
+        PushNodeState[] nodes =
+        [
+            .. Enumerable.Range(0, 50_000).Select(_ => new PushNodeState(
+                Guid.NewGuid().ToByteArray(), GossipAddress.IPv4(10, 0, 0, 1, 8301), (byte[])[.. RandomNumberGenerator.GetBytes(48), .. sharedTags],
+                Incarnation: 1, NodeState.Alive, VersionVector.Consul)),
+        ];
+        ReadOnlyMemory<byte> message = new StreamMessageWriter(s_plain with { Compress = true }, null).Write(
+            new PushPullState(IsJoin: true, nodes, HasUserState: false, default), isReply: true);
+        using StreamMessageReader reader = new(s_plain, null, isReply: true);
+        Assert.Equal(StreamStatus.Complete, reader.Append(message.Span));
+        Assert.InRange(reader.Message.Length, WireLimits.StreamBytesMax, int.MaxValue);
     }
 
     [Fact]

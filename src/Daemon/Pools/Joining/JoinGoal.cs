@@ -14,7 +14,7 @@ internal sealed class JoinGoal(AgentConfig config, IMembership lan, IMembership?
     /// <summary>Returns why the LAN pool must be joined again, or null if the agent has found its cluster.</summary>
     public string? CheckLan()
     {
-        if (!config.Server.Enabled) return lan.Members.Any(IsLiveServer) ? null : "no server is alive";
+        if (!config.Server.Enabled) return lan.Members.Servers.Any(IsLiveServer) ? null : "no server is alive";
         if (!lan.Members.Any(member => member.Status == MemberStatus.Alive && member.Name != lan.Local.Name))
             return "no other agent is alive";
         return hasLeader() ? null : "there is no leader";

@@ -52,8 +52,8 @@ internal sealed class ServerAdmission(
         List<Member> admitted = [];
         foreach (string name in _rejected.Keys)
         {
-            Member? member = lan.Members.FirstOrDefault(each => each.Name == name && each.Status == MemberStatus.Alive);
-            if (member is null || !ServerTags.TryRead(member, out ServerTags server)) _rejected.TryRemove(name, out _);
+            if (lan.Members.Find(name) is not { Status: MemberStatus.Alive } member || !ServerTags.TryRead(member, out ServerTags server))
+                _rejected.TryRemove(name, out _);
             else if (await AdmitAsync(server, cancellation) is null) admitted.Add(member);
         }
 

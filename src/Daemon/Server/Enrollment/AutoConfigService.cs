@@ -96,7 +96,7 @@ internal sealed class AutoConfigService(
         Acl = GetAcl(config.Acl, tokens),
         Gossip = new AutoConfigGossip
         {
-            RetryJoinLan = [.. lan.Members.Where(IsServer).Select(static one => new IPEndPoint(one.Address, one.Port).ToString())],
+            RetryJoinLan = [.. lan.Members.Servers.Where(IsServer).Select(static one => new IPEndPoint(one.Address, one.Port).ToString())],
             Encryption = lan.Keyring?.Primary is not { } key ? null : new AutoConfigEncryption
             {
                 Key = key.ToBase64(),

@@ -26,10 +26,6 @@ internal sealed class LeaderLoop(
     IReadOnlyList<ILeaderRoutine>? routines = null,
     ServerReadiness? readiness = null) : IAsyncDisposable
 {
-    /// <summary>
-    /// Maximum number of queued member events. Further events are dropped, and the periodic full reconciliation covers them.
-    /// </summary>
-    private const int MemberEventsMax = 256;
 
     private const int TransferAttempts = 3;
     private const string NotReestablished = "leadership could not be re-established";
@@ -40,6 +36,7 @@ internal sealed class LeaderLoop(
 
     private readonly Channel<LeaderEvent> _events =
         Channel.CreateUnbounded<LeaderEvent>(new UnboundedChannelOptions { SingleReader = true });
+    private readonly ChangedMembers _changed = new();
     private readonly IMetrics _metrics = metrics ?? NoMetrics.Instance;
     private readonly IReadOnlyList<ILeaderRoutine> _routines = routines ?? [];
     private readonly ServerReadiness _readiness = readiness ?? new();
@@ -51,7 +48,6 @@ internal sealed class LeaderLoop(
 
     /// <summary>The leadership that the loop is working on. A restarted loop resumes it, because its event was already consumed.</summary>
     private CancellationToken? _unfinished;
-    private int _memberEvents;
 
     /// <summary>Whether this server is the leader and has applied all log entries from earlier terms.</summary>
     public bool ConsistentReadReady => _readiness.IsEstablished;
@@ -93,9 +89,8 @@ internal sealed class LeaderLoop(
     /// <param name="isReap">Whether the member was reaped from the pool.</param>
     public void OnMemberChanged(Member member, bool isReap)
     {
-        if (consensus.Status.Role != RaftRole.Leader) return;
-        if (Interlocked.Increment(ref _memberEvents) > MemberEventsMax) Interlocked.Decrement(ref _memberEvents);
-        else _events.Writer.TryWrite(new LeaderEvent(LeaderEventKind.MemberChanged, null, member, isReap));
+        if (consensus.Status.Role == RaftRole.Leader && _changed.Add(new ChangedMember(member, isReap)))
+            _events.Writer.TryWrite(new LeaderEvent(LeaderEventKind.MembersChanged));
     }
 
     private void OnLeadershipChanged(bool isLeader)
@@ -129,7 +124,9 @@ internal sealed class LeaderLoop(
         {
             if (_unfinished is { } leadership) await LeadAsync(leadership);
             _unfinished = null;
-            LeaderEvent next = Taken(await _events.Reader.ReadAsync(stop));
+            LeaderEvent next = await _events.Reader.ReadAsync(stop);
+            // The next leader starts with all members.
+            if (next.Kind == LeaderEventKind.MembersChanged) _changed.TakeAll();
             next.Done?.TrySetResult(RaftErrors.NotLeader);
             if (next.Kind == LeaderEventKind.Gained) _unfinished = next.Leadership;
         }
@@ -206,6 +203,7 @@ internal sealed class LeaderLoop(
                 }
 
                 LeaderEvent next = await NextEventAsync(due - Clock, leadership);
+                IEnumerable<ChangedMember> changes = next.Kind == LeaderEventKind.MembersChanged ? _changed.TakeAll() : [];
                 if (next.Kind == LeaderEventKind.Reestablish)
                 {
                     await RevokeAsync();
@@ -215,7 +213,7 @@ internal sealed class LeaderLoop(
                 }
                 else if (established)
                 {
-                    if (next.Member is { } member) await members.ReconcileAsync(member, next.IsReap, leadership);
+                    await members.ReconcileAsync(changes, leadership);
                     await tombstones.RunAsync();
                 }
             }
@@ -325,18 +323,12 @@ internal sealed class LeaderLoop(
         using var either = CancellationTokenSource.CreateLinkedTokenSource(leadership, tick.Token);
         try
         {
-            return Taken(await _events.Reader.ReadAsync(either.Token));
+            return await _events.Reader.ReadAsync(either.Token);
         }
         catch (OperationCanceledException) when (!leadership.IsCancellationRequested)
         {
             return default;
         }
-    }
-
-    private LeaderEvent Taken(LeaderEvent next)
-    {
-        if (next.Kind == LeaderEventKind.MemberChanged) Interlocked.Decrement(ref _memberEvents);
-        return next;
     }
 
     private enum TakeOver

@@ -46,29 +46,45 @@ internal sealed class MemberReconciler(
     {
         if (grace is not null && await grace.ExpireAsync() is { } error) ServerLog.ReconcileFailed(logger, membership.Local.Name, error);
         foreach (string node in grace?.FindOldServers() ?? []) await DeleteNodeAsync(node, "replaced");
-        var known = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
-        foreach (Member member in membership.Members)
-        {
-            known.Add(member.Name);
-            await ReconcileAsync(member, isReap: false, leadership);
-        }
-
-        if (grace is { IsActive: true }) return;
-        ClusterState state = store.Current;
-        foreach (HealthCheck check in state.ChecksInState(CheckStatus.Any, null).Value)
-        {
-            leadership.ThrowIfCancellationRequested();
-            // Autopilot removes servers that remain only in the Raft configuration.
-            if (check.CheckId == SerfCheckId && !known.Contains(check.Node)) await DeregisterAsync(check.Node, null, "reaped");
-        }
+        await ReconcileAsync(membership.Members.Select(static member => new ChangedMember(member, IsReap: false)), leadership);
+        if (grace is not { IsActive: true }) await DeregisterUnknownAsync(leadership);
     }
 
-    /// <summary>Reconciles one member with the catalog.</summary>
-    /// <param name="isReap">Whether the member was reaped from the pool.</param>
-    /// <param name="leadership">Checked only before the reconciliation starts.</param>
-    public async ValueTask ReconcileAsync(Member member, bool isReap, CancellationToken leadership = default)
+    /// <summary>
+    /// Reconciles some members with the catalog. Clients are reconciled concurrently. A server is reconciled alone, because it may change
+    /// the Raft configuration.
+    /// </summary>
+    /// <param name="leadership">Cancels the reconciliation between members.</param>
+    public async Task ReconcileAsync(IEnumerable<ChangedMember> changes, CancellationToken leadership = default)
     {
-        leadership.ThrowIfCancellationRequested();
+        var updates = new NodeUpdates(leadership);
+        foreach ((Member member, bool isReap) in changes)
+        {
+            if (member.IsServer) await updates.WaitAsync();
+            await updates.StartAsync(member.Name, member.Tag("id"), () => ReconcileMemberAsync(member, isReap));
+            if (member.IsServer) await updates.WaitAsync();
+        }
+
+        await updates.WaitAsync();
+    }
+
+    /// <summary>Deregisters the nodes of agents that are not in the pool. Autopilot removes such servers from Raft.</summary>
+    private async Task DeregisterUnknownAsync(CancellationToken leadership)
+    {
+        ClusterState state = store.Current;
+        var known = membership.Members.Select(static member => member.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
+        var updates = new NodeUpdates(leadership);
+        foreach (HealthCheck check in state.ChecksInState(CheckStatus.Any, null).Value)
+        {
+            if (check.CheckId == SerfCheckId && !known.Contains(check.Node))
+                await updates.StartAsync(check.Node, id: "", () => DeregisterAsync(check.Node, null, "reaped"));
+        }
+
+        await updates.WaitAsync();
+    }
+
+    private async ValueTask ReconcileMemberAsync(Member member, bool isReap)
+    {
         ServerTags? server = ServerTags.TryRead(member, out ServerTags tags) ? tags : null;
         if (!ShouldHandle(member, server)) return;
         long start = Stopwatch.GetTimestamp();

@@ -17,7 +17,7 @@ internal sealed class PoolServers(IMembership lan, StateStore store)
     {
         Dictionary<string, PoolServer> servers = new(StringComparer.Ordinal);
         ClusterState state = store.Current;
-        foreach (Member member in lan.Members)
+        foreach (Member member in lan.Members.Servers)
         {
             if (!ServerTags.TryRead(member, out ServerTags tags) || tags.Id.Length == 0) continue;
             if (servers.TryGetValue(tags.Id, out PoolServer? other) && Rank(other.Status) >= Rank(member.Status)) continue;
@@ -30,7 +30,7 @@ internal sealed class PoolServers(IMembership lan, StateStore store)
     /// <summary>Returns the name of another server in bootstrap mode, or null if there is none.</summary>
     public string? OtherBootstrapServer(string name)
     {
-        foreach (Member member in lan.Members)
+        foreach (Member member in lan.Members.Servers)
         {
             if (member.Name != name && ServerTags.TryRead(member, out ServerTags tags) && tags.Bootstrap) return member.Name;
         }

@@ -121,7 +121,7 @@ internal sealed class QuorumRecovery(
     /// Returns the other live servers that appear to have this server's cluster ID. The other survivors change their ID first. If this
     /// server became the leader before seeing that change, it would treat them as foreign and deregister them.
     /// </summary>
-    private IEnumerable<Member> OtherServers() => lan.Members.Where(member =>
+    private IEnumerable<Member> OtherServers() => lan.Members.Servers.Where(member =>
         member.Status == MemberStatus.Alive && member.Name != server.NodeName && member.Tag(ServerTags.ClusterTag).Length > 0);
 
     /// <summary>

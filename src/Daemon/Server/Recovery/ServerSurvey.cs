@@ -54,7 +54,7 @@ internal sealed class ServerSurvey(
     /// <summary>Returns the live servers of the LAN pool, including servers hidden as members of another cluster.</summary>
     public IEnumerable<ServerTags> LiveServers()
     {
-        foreach (Member member in lan.AllMembers)
+        foreach (Member member in lan.AllMembers.Servers)
         {
             if (member.Status == MemberStatus.Alive && ServerTags.TryRead(member, out ServerTags tags)) yield return tags;
         }
@@ -102,7 +102,7 @@ internal sealed class ServerSurvey(
             found[member.Id] = (known, GetAddress(node, member.Address));
         }
 
-        foreach (Member member in lan.Members)
+        foreach (Member member in lan.Members.Servers)
         {
             if (!ServerTags.TryRead(member, out ServerTags tags) || tags.Id.Length == 0) continue;
             bool isNew = !found.TryGetValue(tags.Id, out (ServerCondition Known, RpcServerAddress? Address) each);

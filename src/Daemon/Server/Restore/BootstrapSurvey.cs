@@ -14,7 +14,7 @@ internal sealed class BootstrapSurvey(int expect, string checksum, IMembership l
     {
         ServerTags[] alive =
         [
-            .. lan.Members.Where(static member => member.Status == MemberStatus.Alive)
+            .. lan.Members.Servers.Where(static member => member.Status == MemberStatus.Alive)
                 .Select(static member => ServerTags.TryRead(member, out ServerTags server) ? server : null).OfType<ServerTags>()
                 .OrderBy(static server => server.Name, StringComparer.Ordinal),
         ];

@@ -10,9 +10,7 @@ namespace Consul.Fast.Gossip.Core.Broadcasts;
 /// </remarks>
 internal sealed class BroadcastQueue
 {
-    private const int SizeShift = 40;
-    private const long IdMask = (1L << SizeShift) - 1;
-    private readonly List<Tier> _tiers = [];
+    private readonly List<BroadcastTier> _tiers = [];
     private Broadcast? _urgent;
     private long _lastId;
     private int _lowest;
@@ -23,7 +21,7 @@ internal sealed class BroadcastQueue
     public void Add(Broadcast broadcast)
     {
         broadcast.Queue = this;
-        broadcast.Id = ++_lastId & IdMask;
+        broadcast.Id = ++_lastId;
         Put(broadcast);
     }
 
@@ -53,13 +51,13 @@ internal sealed class BroadcastQueue
 
         for (int i = _lowest; i < _tiers.Count; i++)
         {
-            Tier tier = _tiers[i];
+            BroadcastTier tier = _tiers[i];
             if (tier.Count == 0 && i == _lowest) _lowest++;
-            while (taken.Count < TakenBroadcasts.CountMax && tier.TryTake(available - overhead, out Broadcast? broadcast))
+            while (taken.Count < TakenBroadcasts.CountMax && tier.TakeLargest(available - overhead) is { } broadcast)
             {
                 Count--;
-                taken.Add(broadcast!);
-                available -= broadcast!.Size + overhead;
+                taken.Add(broadcast);
+                available -= broadcast.Size + overhead;
             }
         }
 
@@ -89,8 +87,6 @@ internal sealed class BroadcastQueue
         return null;
     }
 
-    private static long GetKey(Broadcast broadcast) => ((long)broadcast.Size << SizeShift) | broadcast.Id;
-
     private void Put(Broadcast broadcast)
     {
         Count++;
@@ -100,63 +96,9 @@ internal sealed class BroadcastQueue
             return;
         }
 
-        while (_tiers.Count <= broadcast.Transmits) _tiers.Add(new Tier());
+        while (_tiers.Count <= broadcast.Transmits) _tiers.Add(new BroadcastTier());
         if (broadcast.Transmits < _lowest) _lowest = broadcast.Transmits;
         _tiers[broadcast.Transmits].Add(broadcast);
-    }
-
-    /// <summary>The broadcasts with one transmit count, sorted by size and then from oldest to newest.</summary>
-    private sealed class Tier
-    {
-        private long[] _keys = [];
-        private Broadcast[] _items = [];
-
-        public int Count { get; private set; }
-
-        public void Add(Broadcast broadcast)
-        {
-            if (Count == _keys.Length)
-            {
-                int size = Math.Max(4, Count * 2);
-                Array.Resize(ref _keys, size);
-                Array.Resize(ref _items, size);
-            }
-
-            long key = GetKey(broadcast);
-            int index = Count;
-            // Fast path: a new broadcast is usually the newest of the most common size, and goes at the end.
-            if (Count > 0 && _keys[Count - 1] > key) index = ~Array.BinarySearch(_keys, 0, Count, key);
-            Array.Copy(_keys, index, _keys, index + 1, Count - index);
-            Array.Copy(_items, index, _items, index + 1, Count - index);
-            (_keys[index], _items[index]) = (key, broadcast);
-            Count++;
-        }
-
-        public void Remove(Broadcast broadcast) => RemoveAt(Array.BinarySearch(_keys, 0, Count, GetKey(broadcast)));
-
-        public bool TryTake(int sizeMax, out Broadcast? broadcast)
-        {
-            broadcast = null;
-            if (Count == 0 || sizeMax <= 0) return false;
-            int index = Count - 1;
-            long limit = ((long)sizeMax + 1) << SizeShift;
-            if (_keys[index] >= limit) index = ~Array.BinarySearch(_keys, 0, Count, limit) - 1;
-            if (index < 0) return false;
-            broadcast = RemoveAt(index);
-            return true;
-        }
-
-        public Broadcast TakeFirst() => RemoveAt(0);
-
-        private Broadcast RemoveAt(int index)
-        {
-            Broadcast removed = _items[index];
-            Count--;
-            Array.Copy(_keys, index + 1, _keys, index, Count - index);
-            Array.Copy(_items, index + 1, _items, index, Count - index);
-            _items[Count] = null!;
-            return removed;
-        }
     }
 }
 

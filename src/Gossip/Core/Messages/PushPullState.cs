@@ -8,9 +8,7 @@ internal readonly record struct PushPullState(
     bool HasUserState,
     SerfPushPull UserState);
 
-/// <summary>
-/// The arrays for one outgoing state. The driver reuses them, so that push/pulls do not allocate once the arrays have grown.
-/// </summary>
+/// <summary>The arrays for one outgoing state. A driver that reuses them does not allocate once they have grown.</summary>
 internal sealed class PushPullBuffer
 {
     public PushNodeState[] Nodes = [];

@@ -34,7 +34,7 @@ internal sealed class EventBuffer(int size)
         return true;
     }
 
-    /// <summary>Copies the occupied slots and returns their count. The result is valid until the next event is added.</summary>
+    /// <summary>Copies the occupied slots and returns their count. Stored events are never modified, so the copy stays valid.</summary>
     public int CopyTo(ref BufferedEvents[] destination)
     {
         int count = 0;

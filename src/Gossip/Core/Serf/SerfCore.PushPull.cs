@@ -5,7 +5,7 @@ namespace Consul.Fast.Gossip.Core.Serf;
 
 internal sealed partial class SerfCore
 {
-    /// <summary>Returns the user state to send. It is valid until the next input or until the buffer is reused.</summary>
+    /// <summary>Returns the user state to send. It is valid until the buffer is reused.</summary>
     public SerfPushPull CopyState(PushPullBuffer buffer)
     {
         int members = _outbox.MemberCount;

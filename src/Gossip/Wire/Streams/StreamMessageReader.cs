@@ -197,7 +197,8 @@ internal sealed class StreamMessageReader : IDisposable
     {
         if (!Compression.TryRead(message, out ReadOnlyMemory<byte> compressed)) return Fail(StreamStatus.BadWrapping);
         LzwDecoder lzw = new();
-        LzwStatus status = lzw.Measure(compressed.Span, WireLimits.StreamBytesMax, out int length);
+        int limit = Math.Max(WireLimits.StreamBytesMax, WireLimits.StreamExpansionMax * compressed.Length);
+        LzwStatus status = lzw.Measure(compressed.Span, limit, out int length);
         if (status == LzwStatus.TooLarge) return Fail(StreamStatus.TooLarge);
         if (status != LzwStatus.Done || length == 0) return Fail(StreamStatus.BadWrapping);
         _expanded = BufferPool.Shared.Rent(length);

@@ -26,7 +26,7 @@ internal enum StreamStatus : byte
     /// <summary>No key can decrypt the message.</summary>
     Undecryptable,
 
-    /// <summary>The message exceeds <see cref="WireLimits.StreamBytesMax"/>, before or after decompression.</summary>
+    /// <summary>The message exceeds the <see cref="WireLimits"/>, before or after decompression.</summary>
     TooLarge,
 
     /// <summary>The message's envelope is malformed or truncated.</summary>

@@ -47,7 +47,7 @@ internal sealed class ClientCertificateService(CredentialStore store, IMembershi
         (AgentConfig config, Issuer issuer) = (store.Config, store.Current.Issuer!);
         (string, IPAddress)[] servers =
         [
-            .. lan.Members.Where(static member => member.Status != MemberStatus.Left && ServerTags.TryRead(member, out _))
+            .. lan.Members.Servers.Where(static member => member.Status != MemberStatus.Left && ServerTags.TryRead(member, out _))
                 .Select(static member => (member.Name, member.Address)),
         ];
         var rules = new ClientRenewalRules(issuer.History, config.Node.Datacenter, config.Dns.Domain.TrimEnd('.'), servers);

@@ -64,7 +64,7 @@ internal sealed class RemoteCertificateSource(
 
     private (ServerTags Server, IssuerTag Issuer)[] GetIssuers()
     {
-        IReadOnlyList<Member> members = lan.Members;
+        IReadOnlyList<Member> members = lan.Members.Servers;
         if (ReferenceEquals(members, _scanned)) return _issuers;
         (_scanned, _issuers) = (members, [.. FindIssuers(members)]);
         if (_issuers.Length > 0) Lifetime = _issuers.Min(static found => found.Issuer.Lifetime);
