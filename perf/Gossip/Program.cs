@@ -1,5 +1,7 @@
 using System.Globalization;
+using System.Net;
 using System.Runtime.CompilerServices;
+using Consul.Fast.Perf.Gossip.Members;
 using Consul.Fast.Simulation.Tests.Gossip;
 
 const int LargePool = 5000;
@@ -7,7 +9,10 @@ const string Usage = """
     Measures simulated pools and appends one line for each to a CSV file.
 
     usage: gossip FILE [-sizes=100,1000,10000] [-slow=PERCENT,...] [-lifeguard=on,off] [-runs=SEEDS] [-seconds=60]
+           gossip members ADDRESS KEY        simulates members beside real agents, for perf/compare
     """;
+
+if (args is ["members", string address, string key]) return await MembersRun.ExecuteAsync(IPAddress.Parse(address), key);
 
 var settings = new Dictionary<string, string>(StringComparer.Ordinal);
 foreach (string argument in args.Skip(1))

@@ -30,7 +30,7 @@ class SecuredCluster(contextlib.ExitStack):
         super().__init__()
         self.level = level
         self._program, self._extra_settings = program, {"raft_multiplier": raft_multiplier, **settings}
-        self._gossip_key, self.management_token = gossip_key(), str(uuid.uuid4())
+        self.gossip_key, self.management_token = gossip_key(), str(uuid.uuid4())
         self._headers = {"X-Consul-Token": self.management_token}
 
     def start(self, size=3):
@@ -44,8 +44,8 @@ class SecuredCluster(contextlib.ExitStack):
         until("all servers to be voters", lambda: sum(peer["Voter"] for peer in self._raft_configuration()["Servers"]) == size)
         self._raise_level()
 
-    def add_client(self):
-        return self.enter_context(Agent(self._program, f"-retry-join={self.leader.host}", **self._settings("client")))
+    def add_client(self, server=None):
+        return self.enter_context(Agent(self._program, f"-retry-join={(server or self.leader).host}", **self._settings("client")))
 
     def key_pair(self, role):
         """Returns the paths of the certificate and the key that all servers, or all clients, present."""
@@ -98,7 +98,7 @@ class SecuredCluster(contextlib.ExitStack):
         tokens = {"agent": self.management_token} | ({"master": self.management_token} if role == "server" else {})
         certificate, key = self.key_pair(role)
         return {
-            "encrypt": self._gossip_key,
+            "encrypt": self.gossip_key,
             "ca_file": self.ca_file,
             "cert_file": certificate,
             "key_file": key,

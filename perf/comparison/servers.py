@@ -55,10 +55,15 @@ class Process(contextlib.AbstractContextManager):
 
     def start(self, *words):
         environment = {name: value for name, value in os.environ.items() if not name.startswith("CONSUL_")}
-        self.begin = time.monotonic()
-        with self.log.open("wb") as log:
+        self.begin, self._words = time.monotonic(), words
+        with self.log.open("ab") as log:
             self._process = spawn(*words, env=environment, stdout=log, stderr=log)
         self.pid = self._process.pid
+
+    def restart(self):
+        self.kill()
+        self._process.wait()
+        self.start(*self._words)
 
     def open(self, path, body=None, headers=None, method=None):
         data = json.dumps(body).encode() if isinstance(body, dict) else body

@@ -2,18 +2,34 @@ using System.Diagnostics;
 
 namespace Consul.Fast.Perf.Tests;
 
-/// <summary>Runs <c>perf/compare</c> at its smallest size to keep it working. No figure is checked, because the machine is busy.</summary>
+/// <summary>Runs <c>perf/compare</c> at its smallest size to keep it working. No cost is checked, because the machine is busy.</summary>
 public sealed class CompareTests
 {
     [CompareFact]
     public async Task Dataplanes_start_follow_changes_survive_a_lost_server_and_log_out()
     {
+        string output = await CompareAsync("dataplanes", "--dataplanes=6", "--mesh-raft-multiplier=3", "--idle=0");
+        Assert.Matches(@"\| an endpoint change has reached all[^|]*\| \d+\.\d\d s;", output);
+        // The two dataplanes of the killed server must have moved.
+        Assert.Matches(@"\| server switches[^|]*\| ([2-9]|\d{2,}) \|", output);
+    }
+
+    /// <summary>The pool exceeds the backlog of pool events, and a tenth of it the leader's batch of node updates.</summary>
+    [CompareFact]
+    public async Task Agents_in_a_large_pool_find_their_servers_and_the_catalog_follows_the_members()
+    {
+        string output = await CompareAsync("datacenter", "--members=5000");
+        Assert.Contains("| servers that 3 joining agents miss | 0 |", output, StringComparison.Ordinal);
+        Assert.Contains("| real agents that were declared failed | 0 |", output, StringComparison.Ordinal);
+        Assert.Matches(@"\| 40 concurrent joins[^|]*\|[^|]*; 40 \|", output);
+        // The leader's full reconciliation, once a minute, must not be needed.
+        foreach (string row in (string[])["cold start", "a tenth is lost", "they return"]) Assert.Matches($@"\| {row}[^|]*\| \d\.\d s \|", output);
+    }
+
+    private static async Task<string> CompareAsync(string table, params string[] options)
+    {
         // This project runs at the lowest priority, at which the servers could miss their heartbeats.
-        string[] arguments =
-        [
-            "-n", "-19", "python3", "-B", "perf/compare", "--only", "dataplanes", "--dataplanes=6", "--mesh-raft-multiplier=3", "--idle=0",
-            "--dry",
-        ];
+        string[] arguments = ["-n", "-19", "python3", "-B", "perf/compare", "--only", table, .. options, "--dry"];
         using Process process = Process.Start(new ProcessStartInfo("nice", arguments)
         {
             WorkingDirectory = Checkout.Root(),
@@ -27,8 +43,6 @@ public sealed class CompareTests
         await using (deadline.Token.Register(process.Kill)) await process.WaitForExitAsync();
 
         Assert.True(process.ExitCode == 0, $"perf/compare exited with {process.ExitCode}:\n{await errors}");
-        Assert.Matches(@"\| an endpoint change has reached all[^|]*\| \d+\.\d\d s;", await output);
-        // The two dataplanes of the killed server must have moved.
-        Assert.Matches(@"\| server switches[^|]*\| ([2-9]|\d{2,}) \|", await output);
+        return await output;
     }
 }
