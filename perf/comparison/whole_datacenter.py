@@ -134,7 +134,7 @@ class WholeDatacenter(SecuredCluster):
         allocated, cpu = self.allocated([server]), server.cpu()
         served = self._simulate("join", server.host, self._size, JOINS)
         cpu, allocated = server.cpu() - cpu, self.allocated([server]) - allocated
-        yield (f"{JOINS} concurrent joins: CPU and allocation of each; replies",
+        yield (f"{JOINS} concurrent joins: CPU per join; allocation per join; joins served",
                f"{cpu / JOINS * 1e3:.0f} ms; {allocated / JOINS / 1e6:.1f} MB; {served}")
 
     def _restart_followers(self) -> Iterator[Row]:

@@ -106,6 +106,7 @@ public sealed partial class LimitsPageTests
     [InlineData("Raft command", "Chunking.CommandMax")]
     [InlineData("entries per AppendEntries", "RaftWire.EntriesMax")]
     [InlineData("`?cached` results", "CacheLimits.UnwatchedMax")]
+    [InlineData("health views", "ServiceViews.DefaultCapacity")]
     [InlineData("gossip state exchange", "WireLimits.StreamBytesMax")]
     [InlineData("gossip tags", "Alive.MetaMax")]
     [InlineData("concurrent host name lookups", "NameResolver.WaitingMax")]
