@@ -1,5 +1,4 @@
 using Consul.Fast.Gossip.Core;
-using Consul.Fast.Gossip.Core.Messages;
 using Consul.Fast.Gossip.Core.Options;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Gossip.Transport;

@@ -144,6 +144,20 @@ public sealed class LeaderRoutineTests : IDisposable
     }
 
     [Fact]
+    public async Task Server_that_has_become_a_client_loses_its_service_but_a_client_keeps_one_that_it_registered()
+    {
+        Member leader = Server("n1", MemberStatus.Alive), client = TestMembers.ClientMember("n2", ("id", ""));
+        await Reconciler(leader, Server("n2", MemberStatus.Alive)).ReconcileAsync();
+        await Reconciler(leader, client).ReconcileAsync();
+        Assert.Equal("n1", Assert.Single(_store.Current.ServiceNodes("consul", null).Value).Node.Name);
+
+        var own = new NodeService { Id = "consul", Service = "consul", Port = 8500 };
+        await _commands.ProposeAsync(new RegisterRequest { Node = "n2", Address = client.Address.ToString(), Service = own });
+        await Reconciler(leader, client).ReconcileAsync();
+        Assert.Equal(8500, _store.Current.NodeService("n2", "consul")?.Port);
+    }
+
+    [Fact]
     public async Task Loop_reconciles_every_change_of_a_burst()
     {
         await using LeaderLoop loop = Loop();

@@ -32,6 +32,8 @@ internal sealed class MemberReconciler(
     RestoreGrace? grace = null)
 {
     public const string SerfCheckId = "serfHealth";
+    private const string ServerServiceId = "consul";
+    private const string RaftVersionKey = "raft_version";
     private const string SerfCheckName = "Serf Health Status";
     private const string AliveOutput = "Agent alive and reachable";
     private const string FailedOutput = "Agent not live or unreachable";
@@ -107,6 +109,7 @@ internal sealed class MemberReconciler(
 
     private async ValueTask RegisterAliveAsync(Member member, ServerTags? server)
     {
+        if (server is null) await DeleteServerServiceAsync(member.Name);
         ClusterState state = store.Current;
         NodeService? service = server is null ? null : ServerService(member, server);
         Node? node = state.FindNode(member.Name);
@@ -136,6 +139,14 @@ internal sealed class MemberReconciler(
             Service = service,
             Check = SerfCheck(member.Name, CheckStatus.Passing, AliveOutput),
         });
+    }
+
+    /// <summary>Deregisters the <c>consul</c> service of a server that has become a client. Anti-entropy leaves that ID alone.</summary>
+    private async ValueTask DeleteServerServiceAsync(string node)
+    {
+        if (store.Current.NodeService(node, ServerServiceId)?.Meta?.TryGetValue(RaftVersionKey, out _) != true) return;
+        var request = new DeregisterRequest { Datacenter = datacenter, Node = node, ServiceId = ServerServiceId };
+        ReportFailure(node, await commands.ProposeAsync(request));
     }
 
     /// <summary>Returns the metadata that a new node has until its agent registers it.</summary>
@@ -219,15 +230,15 @@ internal sealed class MemberReconciler(
 
     private static NodeService ServerService(Member member, ServerTags server) => new()
     {
-        Id = "consul",
-        Service = "consul",
+        Id = ServerServiceId,
+        Service = ServerServiceId,
         Port = server.Address.Port,
         Weights = ServiceWeights.Default,
         Meta = SortedMap<string>.Create(
         [
             new("non_voter", Flag(member, "nonvoter")),
             new("read_replica", Flag(member, "read_replica")),
-            new("raft_version", server.RaftVersion.ToString(CultureInfo.InvariantCulture)),
+            new(RaftVersionKey, server.RaftVersion.ToString(CultureInfo.InvariantCulture)),
             new("serf_protocol_current", member.Protocol.Current.ToString(CultureInfo.InvariantCulture)),
             new("serf_protocol_min", member.Protocol.Min.ToString(CultureInfo.InvariantCulture)),
             new("serf_protocol_max", member.Protocol.Max.ToString(CultureInfo.InvariantCulture)),
