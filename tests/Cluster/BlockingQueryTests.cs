@@ -1,5 +1,4 @@
 using Consul.Fast.Net.Timers;
-using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Cluster.Tests;
 

@@ -7,13 +7,12 @@ using Consul.Fast.Gossip.Transport;
 using Consul.Fast.Gossip.Wire;
 using Consul.Fast.Gossip.Wire.Streams;
 using Consul.Fast.Net.Datagrams;
-using Consul.Fast.Tests.Harness;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Gossip.Tests.Node;
 
 /// <summary>The test runs the encoder's inbox, and so decides when a round ends.</summary>
-public sealed class StateEncoderTests : IAsyncLifetime
+public sealed class StateEncoderTests : IAsyncLifetime, IAsyncDisposable
 {
     private readonly LoopInbox _inbox = new(static () => { });
     private readonly NodeLoop _loop;
@@ -34,7 +33,9 @@ public sealed class StateEncoderTests : IAsyncLifetime
 
     public Task InitializeAsync() => _loop.StartAsync();
 
-    public async Task DisposeAsync() => await _loop.DisposeAsync();
+    public ValueTask DisposeAsync() => _loop.DisposeAsync();
+
+    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
 
     [Fact]
     public async Task Joins_during_a_round_share_the_next_which_has_each_record_from_before_its_merge()
