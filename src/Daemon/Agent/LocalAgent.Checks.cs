@@ -225,15 +225,6 @@ internal sealed partial class LocalAgent
         return null;
     }
 
-    /// <summary>
-    /// Restores a TTL check's persisted result from the previous process, if it is still valid. A result known to this process is newer and
-    /// takes precedence.
-    /// </summary>
-    private HealthCheck WithSavedResult(HealthCheck check, CheckType? definition) =>
-        definition is { TtlNs: > 0 } && Previous(check.CheckId, check.ServiceId) is null
-        && store?.LoadTtl(check.CheckId, check.ServiceId) is { } saved
-            ? check with { Status = saved.Status, Output = saved.Output } : check;
-
     /// <summary>Starts a check that is already in the local state. The check keeps its current status until its first result.</summary>
     private void Run(HealthCheck check, CheckType? definition)
     {
@@ -241,6 +232,7 @@ internal sealed partial class LocalAgent
         definition = definition with { CheckId = check.CheckId, Status = check.Status };
         checks.Start(ThroughProxy(check.ServiceId, definition), check.Output);
         KeepReapTime(check.CheckId, definition.DeregisterCriticalServiceAfterNs);
+        ResumeSavedResult(check, definition);
     }
 
     private string? RemoveCheckInTurn(string checkId)
@@ -257,6 +249,7 @@ internal sealed partial class LocalAgent
         checks.Stop(checkId);
         _exposed.Remove(checkId);
         _reapAfter.Remove(checkId);
+        Recent?.Forget(checkId);
         logger.RemovedCheck(checkId);
     }
 

@@ -164,7 +164,7 @@ internal sealed partial class LocalAgent
             return;
         }
 
-        // The status before the restart is outdated.
+        // The status in the file is the one from the registration.
         HealthCheck? before = Previous(id, serviceId);
         HealthCheck check = saved.Check with
         {

@@ -82,7 +82,10 @@ internal sealed class LocalAgentHost : IAsyncDisposable
         var changes = new WorkQueue("agent-changes");
         _central = config.Connect.UsesCentralSettings
             ? new CentralSettings(services, config.Node.Datacenter, () => tokens.Agent, store, changes, wheel.Time, logger) : null;
-        Agent = new LocalAgent(settings, state, syncer, checks, store, _central, changes, logger);
+        Agent = new LocalAgent(settings, state, syncer, checks, store, _central, changes, logger)
+        {
+            Recent = store is null ? null : new RecentResults(config.Node.DataDir, state, wheel.Time, logger),
+        };
         _central?.Changed = Agent.UseSettings;
         _reaper = new CriticalServiceReaper(Agent, wheel, config.Checks.ReapInterval, logger);
     }
@@ -95,7 +98,13 @@ internal sealed class LocalAgentHost : IAsyncDisposable
     public ScriptLauncher Scripts => _environment.Scripts;
 
     /// <summary>Registers the definitions from the configuration and the data directory. Returns an error message, or null.</summary>
-    public string? Load() => Agent.Load(Definitions(_config, Tokens.FileRegistration));
+    public string? Load()
+    {
+        Agent.Recent?.Load();
+        string? error = Agent.Load(Definitions(_config, Tokens.FileRegistration));
+        if (error is null) Agent.Recent?.Start();
+        return error;
+    }
 
     /// <summary>Starts anti-entropy and the critical service reaper.</summary>
     public void Start()
@@ -121,6 +130,7 @@ internal sealed class LocalAgentHost : IAsyncDisposable
         _central?.Stop();
         await Agent.Changes.RunAsync(Agent.StopChecks).ConfigureAwait(false);
         await _syncing.StopAsync().ConfigureAwait(false);
+        if (Agent.Recent is { } recent) await recent.DisposeAsync().ConfigureAwait(false);
         _environment.Dispose();
         _sync.Dispose();
     }

@@ -155,4 +155,7 @@ internal static partial class LogAgent
 
     [LoggerMessage(5659, LogLevel.Warning, "{Warning}")]
     public static partial void InactiveProxySettings(this ILogger logger, string warning);
+
+    [LoggerMessage(5694, LogLevel.Warning, "cannot use the file that keeps the status of checks over a restart: path={Path} error={Error}")]
+    public static partial void CheckResultsNotPersisted(this ILogger logger, string path, string error);
 }

@@ -20,6 +20,7 @@ internal sealed class CheckEnvironment : IDisposable
         Logger = logger;
         Notifier = notifier;
         Services = services;
+        FirstRuns = new FirstRuns(wheel.Time);
         Aliases = new LocalAliases(wheel, aliases, notifier);
         Proxies = new ProxySettings(variable);
         Web = new ProbeClient(Proxies);
@@ -33,6 +34,8 @@ internal sealed class CheckEnvironment : IDisposable
     public ICheckNotifier Notifier { get; }
 
     public RpcServices Services { get; }
+
+    public FirstRuns FirstRuns { get; }
 
     public LocalAliases Aliases { get; }
 

@@ -17,6 +17,9 @@ internal sealed class CheckSet(CheckEnvironment environment, string localNode, F
 
     public int Ttls => _ttls.Count;
 
+    /// <summary>The clock of <see cref="CheckRun.Started"/>.</summary>
+    public TimeProvider Time => environment.Wheel.Time;
+
     /// <summary>
     /// Starts a check. A check already running with the same definition is not restarted, so clients can re-register freely; only its TTL
     /// is reset.
@@ -70,6 +73,9 @@ internal sealed class CheckSet(CheckEnvironment environment, string localNode, F
 
     /// <summary>Returns the definition of a running check, or null.</summary>
     public CheckType? GetType(string checkId) => _running.TryGetValue(checkId, out var running) ? running.Type : null;
+
+    /// <summary>Returns a running check, or null.</summary>
+    public IRunningCheck? Find(string checkId) => _running.GetValueOrDefault(checkId).Runner;
 
     /// <summary>Returns the TTL check with the given ID, or null. Thread safe.</summary>
     public TtlCheck? Ttl(string checkId) => _ttls.GetValueOrDefault(checkId);

@@ -23,6 +23,9 @@ internal interface IAliasSource
 /// <summary>A check that runs until it is stopped. Results that arrive after the stop are dropped.</summary>
 internal interface IRunningCheck
 {
+    /// <summary>Null until this process has a result, and for an alias check. Thread safe.</summary>
+    CheckRun? LastRun => null;
+
     void Start();
 
     void Stop();

@@ -7,7 +7,7 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Checks;
 
 /// <summary>
-/// A check that runs one interval after its previous run finished; the first run starts after a random fraction of the interval. The object
+/// A check that runs one interval after its previous run finished; <see cref="FirstRuns"/> schedules the first run. The object
 /// is its own timer entry, scheduled for the next run or, during a run, for the timeout. It holds no thread between runs.
 /// </summary>
 internal abstract class PeriodicCheck : TimerEntry, IRunningCheck, IThreadPoolWorkItem
@@ -16,6 +16,14 @@ internal abstract class PeriodicCheck : TimerEntry, IRunningCheck, IThreadPoolWo
     private readonly StatusHandler _handler;
     private readonly TimeSpan _interval;
     private CancellationTokenSource? _deadline;
+    private CheckRun? _lastRun;
+
+    /// <summary>When the current or the last run started; null before the first.</summary>
+    private long? _started;
+
+    /// <summary>The callers of <see cref="RunNowAsync"/> that wait for the next run, and for the current run.</summary>
+    private TaskCompletionSource? _awaitingNext, _awaitingCurrent;
+
     private volatile bool _stopped;
 
     protected PeriodicCheck(CheckEnvironment environment, CheckType type, TimeSpan defaultTimeout)
@@ -34,6 +42,14 @@ internal abstract class PeriodicCheck : TimerEntry, IRunningCheck, IThreadPoolWo
         _handler = new StatusHandler(environment.Notifier, environment.Logger, type);
     }
 
+    public CheckRun? LastRun
+    {
+        get
+        {
+            lock (_gate) return _lastRun;
+        }
+    }
+
     protected CheckEnvironment Environment { get; }
 
     protected CheckType Type { get; }
@@ -48,7 +64,24 @@ internal abstract class PeriodicCheck : TimerEntry, IRunningCheck, IThreadPoolWo
     {
         lock (_gate)
         {
-            if (!_stopped) Environment.Wheel.Schedule(this, _interval * Random.Shared.NextDouble());
+            if (!_stopped) Environment.Wheel.Schedule(this, Environment.FirstRuns.Plan(_interval));
+        }
+    }
+
+    /// <summary>
+    /// Runs the check as soon as the current run has ended and the minimum interval has passed. Concurrent callers share one run.
+    /// </summary>
+    /// <returns>Completes when that run has ended, or the check has been stopped.</returns>
+    public Task RunNowAsync()
+    {
+        lock (_gate)
+        {
+            if (_stopped) return Task.CompletedTask;
+            if (_awaitingNext is not null) return _awaitingNext.Task;
+            _awaitingNext = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            // If the timer has already fired, a run is about to start.
+            if (_deadline is null && Environment.Wheel.Cancel(this)) ScheduleNextRun();
+            return _awaitingNext.Task;
         }
     }
 
@@ -61,6 +94,7 @@ internal abstract class PeriodicCheck : TimerEntry, IRunningCheck, IThreadPoolWo
             _stopped = true;
             Environment.Wheel.Cancel(this);
             running = _deadline;
+            _awaitingNext?.TrySetResult();
         }
 
         running?.Cancel();
@@ -80,7 +114,9 @@ internal abstract class PeriodicCheck : TimerEntry, IRunningCheck, IThreadPoolWo
     {
         lock (_gate)
         {
-            if (!_stopped) _handler.Update(status, output);
+            if (_stopped) return;
+            _lastRun = new CheckRun(_started!.Value, Environment.Wheel.Time.GetElapsedTime(_started.Value), status, output);
+            _handler.Update(status, output);
         }
     }
 
@@ -94,6 +130,7 @@ internal abstract class PeriodicCheck : TimerEntry, IRunningCheck, IThreadPoolWo
         {
             if (_stopped) return;
             timedOut = _deadline is not null;
+            if (!timedOut) (_started, _awaitingCurrent, _awaitingNext) = (Environment.Wheel.Time.GetTimestamp(), _awaitingNext, null);
             // Each run has its own token source, so that a late timeout cannot cancel the next run.
             deadline = _deadline ??= new CancellationTokenSource();
         }
@@ -133,7 +170,15 @@ internal abstract class PeriodicCheck : TimerEntry, IRunningCheck, IThreadPoolWo
         {
             _deadline = null;
             Environment.Wheel.Cancel(this);
-            if (!_stopped) Environment.Wheel.Schedule(this, _interval);
+            _awaitingCurrent?.TrySetResult();
+            if (!_stopped) ScheduleNextRun();
         }
+    }
+
+    private void ScheduleNextRun()
+    {
+        TimeSpan age = _started is { } started ? Environment.Wheel.Time.GetElapsedTime(started) : Environment.MinInterval;
+        TimeSpan earliest = age < Environment.MinInterval ? Environment.MinInterval - age : TimeSpan.Zero;
+        Environment.Wheel.Schedule(this, _awaitingNext is null ? _interval : earliest);
     }
 }

@@ -13,6 +13,7 @@ internal sealed class TtlCheck : TimerEntry, IRunningCheck, IThreadPoolWorkItem
     private readonly Lock _gate = new();
     private readonly int _outputMaxSize;
     private string _lastOutput;
+    private CheckRun? _lastUpdate;
     private long _deadline;
     private bool _stopped;
 
@@ -29,9 +30,23 @@ internal sealed class TtlCheck : TimerEntry, IRunningCheck, IThreadPoolWorkItem
 
     public TimeSpan Ttl { get; }
 
+    public CheckRun? LastRun
+    {
+        get
+        {
+            lock (_gate) return _lastUpdate;
+        }
+    }
+
     public void Start()
     {
-        lock (_gate) Arm();
+        lock (_gate) Arm(Ttl);
+    }
+
+    /// <summary>Shortens the current TTL to what was left of it before a restart.</summary>
+    public void ExpireWithin(TimeSpan left)
+    {
+        lock (_gate) Arm(left < TimeSpan.Zero ? TimeSpan.Zero : left < Ttl ? left : Ttl);
     }
 
     public void Stop()
@@ -51,7 +66,8 @@ internal sealed class TtlCheck : TimerEntry, IRunningCheck, IThreadPoolWorkItem
         {
             if (_stopped) return output;
             _lastOutput = output;
-            Arm();
+            _lastUpdate = new CheckRun(_environment.Wheel.Time.GetTimestamp(), TimeSpan.Zero, status, output);
+            Arm(Ttl);
             // Publish under the lock, so that a concurrent TTL expiry cannot overwrite this result.
             _environment.Notifier.UpdateCheck(CheckId, status, output);
         }
@@ -75,11 +91,11 @@ internal sealed class TtlCheck : TimerEntry, IRunningCheck, IThreadPoolWorkItem
         _environment.Logger.CheckMissedTtl(CheckId);
     }
 
-    private void Arm()
+    private void Arm(TimeSpan left)
     {
         if (_stopped) return;
-        _deadline = _environment.Wheel.Time.GetTimestamp() + (long)(Ttl.TotalSeconds * _environment.Wheel.Time.TimestampFrequency);
-        _environment.Wheel.Schedule(this, Ttl);
+        _deadline = _environment.Wheel.Time.GetTimestamp() + (long)(left.TotalSeconds * _environment.Wheel.Time.TimestampFrequency);
+        _environment.Wheel.Schedule(this, left);
     }
 
     private string Limit(string output)

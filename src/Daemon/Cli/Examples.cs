@@ -32,6 +32,8 @@ internal static class Examples
         ["catalog datacenters"] = ["catalog datacenters"],
         ["catalog nodes"] = ["catalog nodes", "catalog nodes -service=web -near=_agent", "catalog nodes -node-meta=rack=7 -detailed"],
         ["catalog services"] = ["catalog services", "catalog services -tags", "catalog services -node=node-1"],
+        ["checks list"] = ["checks list"],
+        ["checks run"] = ["checks run service:web-1"],
         ["connect ca get-config"] = ["connect ca get-config"],
         ["connect ca set-config"] = ["connect ca set-config -config-file ca.json"],
         ["debug state-diff"] = ["debug state-diff old.snap new.snap", "debug state-diff -ignore-indexes old.snap data"],

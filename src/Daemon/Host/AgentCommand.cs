@@ -71,7 +71,7 @@ internal sealed class AgentCommand : ICommand
     {
         // Register signals before any output, because .NET's console permanently fixes the SIGINT handling on first use.
         using var signals = new ProcessSignals(
-            PosixSignal.SIGINT, PosixSignal.SIGTERM, PosixSignal.SIGHUP, ProcessSignals.UserOne);
+            PosixSignal.SIGINT, PosixSignal.SIGTERM, PosixSignal.SIGHUP, ProcessSignals.UserOne, ProcessSignals.UserTwo);
         ILogger logger = logging.CreateLogger("agent");
         LogRemarks(loaded, logger);
         if (loaded.Config.Node.StopOnStdinClose) StdinWatcher.Start(logger);

@@ -65,6 +65,8 @@ internal sealed class AgentRunner(
             return null;
         }
 
+        // The agent is about to be restarted. Leaving would deregister its services and release its locks.
+        if (signal == ProcessSignals.UserTwo) return Cli.ExitCode.Success;
         bool graceful = signal == PosixSignal.SIGINT ? !context.Config.Node.SkipLeaveOnInterrupt : context.Config.Node.LeaveOnTerminate;
         if (graceful) return await LeaveAsync();
         _logger.GracefulShutdownDisabled();

@@ -30,7 +30,7 @@ namespace Consul.Fast.Daemon.Json;
 [JsonWriters(typeof(PeeringResponse), typeof(PeeringHealth), typeof(ResolvedExportedService), typeof(PeeringToken))]
 [JsonWriters(typeof(PeeringGenerateTokenRequest), typeof(PeeringGenerateTokenResponse), typeof(PeeringEstablishRequest))]
 [JsonWriters(typeof(FederationState), typeof(DnsAccess))]
-[JsonWriters(typeof(ServerCondition), typeof(BenchReport), typeof(DoctorReport), typeof(TopReport))]
+[JsonWriters(typeof(ServerCondition), typeof(BenchReport), typeof(DoctorReport), typeof(TopReport), typeof(CheckRunReport))]
 internal static partial class RecordJson
 {
     public static void Write(Utf8JsonWriter writer, DirEntry entry)

@@ -11,6 +11,9 @@ public interface IHostInfo
     /// <summary>Returns the seconds since the host booted.</summary>
     long ReadUptime();
 
+    /// <summary>Returns an ID that changes when the host reboots, or null if the platform has none.</summary>
+    string? ReadBootId();
+
     /// <summary>Returns the most stable UUID that the host has, in lowercase, or null.</summary>
     string? ReadHostId();
 

@@ -21,6 +21,9 @@ public sealed class ProcessSignals : IDisposable
     /// <summary>SIGUSR1, by its number. .NET accepts raw signal numbers in addition to the enum values.</summary>
     public static PosixSignal UserOne => (PosixSignal)(OperatingSystem.IsLinux() ? 10 : 30);
 
+    /// <summary>SIGUSR2, by its number.</summary>
+    public static PosixSignal UserTwo => (PosixSignal)(OperatingSystem.IsLinux() ? 12 : 31);
+
     public ChannelReader<PosixSignal> Caught => _caught.Reader;
 
     /// <summary>Listens for the signals that terminate any command: SIGINT and SIGTERM.</summary>
@@ -45,7 +48,7 @@ public sealed class ProcessSignals : IDisposable
         PosixSignal.SIGINT => "interrupt",
         PosixSignal.SIGTERM => "terminated",
         PosixSignal.SIGHUP => "hangup",
-        _ => "user defined signal 1",
+        _ => signal == UserOne ? "user defined signal 1" : "user defined signal 2",
     };
 
     public void Dispose()

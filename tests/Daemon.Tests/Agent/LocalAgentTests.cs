@@ -80,6 +80,9 @@ public sealed class LocalAgentTests
         var check = Ttl with { DeregisterCriticalServiceAfterNs = 10 * GoDuration.Second, Status = "critical" };
         agent.AddService(new ServiceDefinition { Name = "sick", Checks = [check] });
         agent.AddService(new ServiceDefinition { Name = "well", Checks = [check] });
+        CheckType slow = check with { TtlNs = 3600 * GoDuration.Second };
+        agent.AddService(new ServiceDefinition { Name = "without-result", Checks = [slow] });
+        await agent.Agent.UpdateTtlAsync("service:sick", "critical", "");
         await agent.Agent.UpdateTtlAsync("service:well", "passing", "");
         agent.Time.Advance(TimeSpan.FromSeconds(25));
         Assert.Empty(agent.Agent.ServicesToReap());
@@ -91,6 +94,7 @@ public sealed class LocalAgentTests
         agent.Time.Advance(TimeSpan.FromSeconds(29));
         await Until.True(() => agent.Agent.State.Service("sick") is null, "the sick service goes");
         Assert.NotNull(agent.Agent.State.Service("well"));
+        Assert.NotNull(agent.Agent.State.Service("without-result"));
     }
 
     [Fact]

@@ -284,7 +284,7 @@ public sealed class LostCheckTests : IDisposable
         Assert.Equal(["Web"], second.Agent.State.Services().Select(static service => service.Id));
         Assert.Equal(["Alive"], second.Agent.State.Checks().Select(static check => check.CheckId));
         Assert.Null(second.Agent.RemoveService("WEB"));
-        Assert.Empty(Directory.GetFiles(_directory, "*", SearchOption.AllDirectories));
+        await Until.True(() => Directory.GetFiles(_directory, "*", SearchOption.AllDirectories).Length == 0, "an empty data directory");
     }
 
     [Fact]

@@ -22,10 +22,12 @@ public sealed class RouteDeclarationTests(DeclaredRoutes declared) : IClassFixtu
         /v1/acl/rules/translate/ argument:Secret
         /v1/acl/templated-policy/preview/ skips-audit
         /v1/acl/token/ argument:Secret
+        /v1/agent/check-runs blocked-with:/v1/agent/checks
         /v1/agent/check/deregister/ argument:CatalogId audits-argument
         /v1/agent/check/fail/ argument:CatalogId audits-argument
         /v1/agent/check/pass/ argument:CatalogId audits-argument
         /v1/agent/check/register body:Node,Service
+        /v1/agent/check/run/ argument:CatalogId audits-argument blocked-with:/v1/agent/check/update/
         /v1/agent/check/update/ argument:CatalogId body:Node,Service audits-argument
         /v1/agent/check/warn/ argument:CatalogId audits-argument
         /v1/agent/connect/authorize skips-audit

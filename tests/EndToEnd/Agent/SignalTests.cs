@@ -44,6 +44,16 @@ public sealed class SignalTests
     }
 
     [Fact]
+    public async Task Restart_signal_stops_an_agent_without_leaving()
+    {
+        using Agent agent = await Agent.StartAsync(new AgentOptions { Config = """{"leave_on_terminate":true}""" });
+        agent.Send(Signal.UserTwo);
+        Assert.Equal(0, await agent.WaitForExit());
+        await Until.True(() => agent.Output.Contains("Exit code: code=0"), "the last log line");
+        Assert.False(agent.Output.Contains("Gracefully shutting down agent..."));
+    }
+
+    [Fact]
     public async Task Blocking_queries_return_and_do_not_delay_shutdown()
     {
         using Agent agent = await Agent.StartAsync(new AgentOptions { Config = """{"telemetry":{"prometheus_retention_time":"60s"}}""" });

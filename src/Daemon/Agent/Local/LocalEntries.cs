@@ -117,11 +117,14 @@ internal sealed class CheckEntry : LocalEntry
     /// <summary>Null for a check that exists only in the catalog and must be deregistered.</summary>
     public HealthCheck? Check { get; set; }
 
-    /// <summary>The timestamp at which the check became critical; null if it is not critical.</summary>
+    /// <summary>The timestamp of the first of the latest critical results; null if the check is not critical, or has no result.</summary>
     public long? CriticalSince { get; set; }
 
     /// <summary>True once the check has run or has received an external result.</summary>
     public bool HasResult { get; set; }
+
+    /// <summary>True while the status is from the previous process, and has been neither renewed nor compared with the catalog.</summary>
+    public bool IsRestored { get; set; }
 
     /// <summary>Set while the sync of an output-only change is deferred.</summary>
     public DeferredSync? Deferred { get; set; }

@@ -51,7 +51,7 @@ internal sealed partial class LocalState : ICheckNotifier, IAliasSource
             if (!_checks.TryGetValue(checkId, out CheckEntry? entry) || entry is not { Deleted: false, Check: { } check }) return;
             entry.CriticalSince = status == CheckStatus.Critical ? entry.CriticalSince ?? wheel.Time.GetTimestamp() : null;
             bool deferred = check.Status == status && entry.HasResult && options.CheckUpdateInterval > TimeSpan.Zero;
-            entry.HasResult = true;
+            (entry.HasResult, entry.IsRestored) = (true, false);
             if (check.Status == status && check.Output == output) return;
             entry.Check = check with { Status = status, Output = output };
             if (deferred)
@@ -67,6 +67,15 @@ internal sealed partial class LocalState : ICheckNotifier, IAliasSource
 
         NotifyHealthWatchers();
         SyncWanted();
+    }
+
+    /// <summary>Marks a check that has not run yet as having its status from the previous process.</summary>
+    public void MarkRestored(string checkId)
+    {
+        lock (_gate)
+        {
+            if (_checks.TryGetValue(checkId, out CheckEntry? entry)) entry.IsRestored = !entry.HasResult;
+        }
     }
 
     /// <summary>Sets the proxy port through which a check reaches its service; 0 for none.</summary>
@@ -151,8 +160,9 @@ internal sealed partial class LocalState : ICheckNotifier, IAliasSource
         {
             Check = check,
             Token = token,
-            CriticalSince = check.Status == CheckStatus.Critical ? old?.CriticalSince ?? wheel.Time.GetTimestamp() : null,
+            CriticalSince = check.Status == CheckStatus.Critical ? old?.CriticalSince : null,
             HasResult = old?.HasResult ?? false,
+            IsRestored = old?.IsRestored ?? false,
             Revision = (old?.Revision ?? 0) + 1,
         };
         if (old is { Check: not null } && RecordComparison.Same(check, old.Check)) entry.Continue(old);

@@ -59,13 +59,17 @@ internal sealed partial class LocalState
     /// <summary>Compares the local state with the catalog and marks every difference for the next partial sync.</summary>
     public void Compare(bool nodeIsSame, IReadOnlyList<NodeService> remoteServices, IReadOnlyList<HealthCheck> remoteChecks)
     {
+        bool hasAdopted = false;
         lock (_gate)
         {
             if (_held) return;
             if (!nodeIsSame) _node.Unsettle();
             CompareServices(remoteServices);
+            foreach (HealthCheck remote in remoteChecks) hasAdopted |= TryAdoptResult(remote);
             CompareChecks(remoteChecks);
         }
+
+        if (hasAdopted) NotifyHealthWatchers();
     }
 
     /// <summary>
@@ -299,6 +303,21 @@ internal sealed partial class LocalState
         if (!entry.TakesTags || (entry.Service!.Tags ?? []).SequenceEqual(remote.Tags ?? [])) return;
         entry.Service = entry.Service with { Tags = remote.Tags };
         foreach (CheckEntry check in _checks.Values) Follow(check, entry.Service);
+    }
+
+    /// <summary>
+    /// Gives a restored check the catalog's result, unless that is better. The previous process may have been killed after it reported a
+    /// failure, and before it persisted it. The output is not persisted at all.
+    /// </summary>
+    private bool TryAdoptResult(HealthCheck remote)
+    {
+        if (_checks.GetValueOrDefault(remote.CheckId) is not { IsRestored: true, Deleted: false, Check: { } local } entry) return false;
+        entry.IsRestored = false;
+        bool isWorse = remote.Status == CheckStatus.Critical || (remote.Status, local.Status) is (CheckStatus.Warning, CheckStatus.Passing);
+        if (!isWorse && remote.Status != local.Status) return false;
+        entry.Check = local with { Status = remote.Status, Output = DiscardCheckOutput ? "" : remote.Output };
+        entry.Revision++;
+        return true;
     }
 
     private void CompareChecks(IReadOnlyList<HealthCheck> remoteChecks)

@@ -101,6 +101,10 @@ internal sealed class AgentStore(string dataDirectory, TimeProvider time, ILogge
     /// <summary>Returns the <see cref="PersistedTtl.Expires"/> value of a result that is reported now, rounded down.</summary>
     public long ComputeExpiry(TimeSpan ttl) => (time.GetUtcNow() + ttl).ToUnixTimeSeconds();
 
+    /// <summary>Returns how long a result with this <see cref="PersistedTtl.Expires"/> value remains valid.</summary>
+    public TimeSpan GetTimeUntil(long expires) =>
+        DateTimeOffset.FromUnixTimeSeconds(Math.Clamp(expires, 0, DateTimeOffset.MaxValue.ToUnixTimeSeconds())) - time.GetUtcNow();
+
     public void SaveTtl(PersistedTtl result)
     {
         byte[] content = PersistedJson.Write(result);

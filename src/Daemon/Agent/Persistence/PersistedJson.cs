@@ -131,6 +131,39 @@ internal static class PersistedJson
         return fields.Finish() is null ? state : null;
     }
 
+    public static byte[] Write(string bootId, IEnumerable<KeyValuePair<string, RecentResult>> results) => JsonBytes.EncodeObject(writer =>
+    {
+        writer.WriteString("BootID", bootId);
+        writer.WriteStartObject("Checks");
+        foreach ((string checkId, RecentResult result) in results)
+        {
+            writer.WriteStartObject(checkId);
+            writer.WriteString("Fingerprint", result.Fingerprint);
+            writer.WriteString("Status", result.Status);
+            writer.WriteNumber("TTLExpires", result.TtlExpires);
+            writer.WriteEndObject();
+        }
+
+        writer.WriteEndObject();
+    });
+
+    /// <summary>Returns no results for a file from another boot, or for a damaged file, as a power failure can leave it.</summary>
+    public static Dictionary<string, RecentResult> ReadResults(byte[] content, string bootId)
+    {
+        Dictionary<string, RecentResult> results = new(StringComparer.Ordinal);
+        if (!JsonInput.TryParseWhole(content, out JsonElement root, out _) || root.ValueKind != JsonValueKind.Object) return results;
+        JsonFields file = new JsonFields(root, RecentResults.FileName).Lenient();
+        if (file.String("BootID") != bootId || file.Any("Checks") is not { ValueKind: JsonValueKind.Object } checks) return results;
+        foreach (JsonProperty check in checks.EnumerateObject().Where(static check => check.Value.ValueKind == JsonValueKind.Object))
+        {
+            JsonFields fields = new JsonFields(check.Value, RecentResults.FileName).Lenient();
+            var result = new RecentResult(fields.String("Fingerprint"), fields.String("Status"), (long)fields.UInt64("TTLExpires"));
+            if (result.Status is CheckStatus.Passing or CheckStatus.Warning or CheckStatus.Critical) results[check.Name] = result;
+        }
+
+        return results;
+    }
+
     private static ServiceConfigResponse ReadDefaults(JsonFields fields)
     {
         fields.Lenient();

@@ -14,9 +14,11 @@ internal sealed partial class LinuxHostInfo : IHostInfo
     private const string Statistics = "/proc/stat";
     private const string Processors = "/proc/cpuinfo";
 
+    private const string BootId = "/proc/sys/kernel/random/boot_id";
+
     /// <summary>The hardware UUID, which only root may read, the installation's ID, and the ID of this boot.</summary>
     private static readonly string[] s_hostIdFiles =
-        ["/sys/class/dmi/id/product_uuid", "/etc/machine-id", "/proc/sys/kernel/random/boot_id"];
+        ["/sys/class/dmi/id/product_uuid", "/etc/machine-id", BootId];
 
     public SystemInfo ReadSystem()
     {
@@ -36,6 +38,8 @@ internal sealed partial class LinuxHostInfo : IHostInfo
     }
 
     public long ReadUptime() => ParseNumber(File.ReadAllText("/proc/uptime"));
+
+    public string? ReadBootId() => TryRead(BootId)?.Trim();
 
     public string? ReadHostId() =>
         s_hostIdFiles.Select(static file => Guid.TryParse(TryRead(file), out Guid id) ? id.ToString("D") : null).OfType<string>()

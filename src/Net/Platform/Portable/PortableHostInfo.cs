@@ -23,6 +23,8 @@ internal sealed class PortableHostInfo : IHostInfo
 
     public long ReadUptime() => Environment.TickCount64 / 1000;
 
+    public string? ReadBootId() => null;
+
     public string? ReadHostId() => null;
 
     /// <summary>Returns the figures that the GC has read at its last collection. They reflect a container's memory limit.</summary>

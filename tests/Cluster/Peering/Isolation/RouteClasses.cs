@@ -126,6 +126,7 @@ internal static class RouteClasses
         /v1/acl/rules/translate /v1/acl/rules/translate/ /v1/acl/templated-policies /v1/acl/templated-policy/name/
         /v1/acl/templated-policy/preview/ /v1/acl/token /v1/acl/token/ /v1/acl/token/self /v1/acl/update
         /v1/agent/check/deregister/ /v1/agent/check/fail/ /v1/agent/check/pass/ /v1/agent/check/register /v1/agent/check/update/
+        /v1/agent/check/run/ /v1/agent/check-runs
         /v1/agent/check/warn/ /v1/agent/connect/authorize /v1/agent/connect/ca/leaf/ /v1/agent/force-leave/ /v1/agent/host /v1/agent/join/
         /v1/agent/leave /v1/agent/maintenance /v1/agent/metrics/stream /v1/agent/monitor /v1/agent/reload /v1/agent/service/deregister/
         /v1/agent/service/maintenance/ /v1/agent/service/register /v1/agent/tls/issuer /v1/agent/token/ /v1/agent/top /v1/agent/version

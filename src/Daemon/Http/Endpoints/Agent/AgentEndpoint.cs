@@ -20,6 +20,7 @@ internal sealed class AgentEndpoint(
         var escapeHatches = new EscapeHatchAuthorization(config().Acl, time, logging.CreateLogger("agent"));
         new AgentServicesEndpoint(agent, datacenter, time, authorization, escapeHatches).Map(routes);
         new AgentChecksEndpoint(agent, authorization).Map(routes);
+        new CheckRunsEndpoint(agent, authorization).Map(routes);
         new AgentHealthEndpoint(agent, datacenter, authorization).Map(routes);
         new AgentTelemetryEndpoint(metrics, logging, authorization, time, logging.CreateLogger("agent")).Map(routes);
     }

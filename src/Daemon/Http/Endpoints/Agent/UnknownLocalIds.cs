@@ -16,6 +16,9 @@ internal static class UnknownLocalIds
     public static ValueTask<bool> RejectsUnknownCheckAsync(this HttpExchange exchange, LocalAgent agent) =>
         Rejects(exchange, agent, "check", static (agent, id) => agent.State.Check(id) is not null);
 
+    public static string Describe(string kind, string id) =>
+        $"Unknown {kind} ID {GoText.Quote(id)}. Ensure that the {kind} ID is passed, not the {kind} name.";
+
     private static ValueTask<bool> Rejects(HttpExchange exchange, LocalAgent agent, string kind, Func<LocalAgent, string, bool> exists) =>
         exchange.Options.ApiVersion.ReportsUnknownLocalIds && !exists(agent, exchange.Argument)
             ? ConfirmAsync(exchange, agent, kind, exists) : new(false);
@@ -26,7 +29,7 @@ internal static class UnknownLocalIds
     {
         string id = exchange.Argument;
         if (await agent.Changes.RunAsync(() => exists(agent, id))) return false;
-        exchange.NotFound($"Unknown {kind} ID {GoText.Quote(id)}. Ensure that the {kind} ID is passed, not the {kind} name.");
+        exchange.NotFound(Describe(kind, id));
         return true;
     }
 }
