@@ -4,6 +4,12 @@ namespace Consul.Fast.Consensus;
 public interface IStateMachine
 {
     /// <summary>
+    /// How long the applied entries still have effects that a snapshot omits. An automatic snapshot of the current state is stored only
+    /// after this time, so that a restart meanwhile applies those entries again.
+    /// </summary>
+    TimeSpan TransientStateDuration => TimeSpan.Zero;
+
+    /// <summary>
     /// Applies committed entries in order and publishes the new state once, after the last entry. The result of each command (null, a
     /// value, or an <see cref="ApplyError"/>) is stored at the same position in <paramref name="results"/>. Only command entries are
     /// passed. A chunk yields null while other chunks are missing, and the chunk that completes the command yields a

@@ -6,7 +6,7 @@ namespace Consul.Fast.Consensus;
 /// <param name="Type">The kind of entry.</param>
 /// <param name="Data">Payload: a command (message type byte and msgpack body), a configuration, or empty.</param>
 /// <param name="Extensions">Chunking header, or empty.</param>
-/// <param name="AppendedAt">The leader's clock, UTC; informational, the zero time in bootstrap entries.</param>
+/// <param name="AppendedAt">The leader's clock, UTC; the zero time in bootstrap entries.</param>
 public sealed record LogEntry(
     ulong Index,
     ulong Term,

@@ -103,7 +103,7 @@ internal sealed partial class RaftCore
         TimeSpan now, EntryType type, ReadOnlyMemory<byte> data, ReadOnlyMemory<byte> extensions, ConfigurationPoint? configuration)
     {
         _isLoneEntry = CommitIndex == LastIndex && now - _committedAt > CommitNoticeDelay;
-        LogEntry entry = new(LastIndex + 1, Term, type, data, extensions, _settings.Epoch + now);
+        LogEntry entry = new(LastIndex + 1, Term, type, data, extensions, Epoch + now);
         _log.Append(entry, configuration);
         return entry.Index;
     }

@@ -31,7 +31,7 @@ internal sealed partial class RaftCore
 
     public RaftCore(RaftCoreSettings settings, RecoveredState state, RaftOutput output)
     {
-        _settings = settings;
+        (_settings, Epoch) = (settings, settings.Epoch);
         _output = output;
         _random = new SeededRandom(settings.Seed);
         _log = new RaftLog(state, output);
@@ -41,6 +41,9 @@ internal sealed partial class RaftCore
         CommitIndex = state.SnapshotIndex;
         _handedOut = state.SnapshotIndex;
     }
+
+    /// <summary>See <see cref="RaftCoreSettings.Epoch"/>. The driver updates it, because the wall clock can be set.</summary>
+    public DateTime Epoch { private get; set; }
 
     public string ServerId => _settings.ServerId;
 

@@ -78,7 +78,7 @@ internal sealed class ApplyLoop(
 
     /// <summary>Captures the current state and its log position for a snapshot. Must be called within <see cref="RunAsync"/>.</summary>
     public MachineCapture Capture() =>
-        new(_machineIndex == 0 ? null : machine.Capture(), _machineIndex, _machineTerm, _configuration);
+        new(_machineIndex == 0 ? null : machine.Capture(), _machineIndex, _machineTerm, _configuration, machine.TransientStateDuration);
 
     /// <summary>
     /// Captures the current state with everything needed to roll back to it. Must be called within <see cref="RunAsync"/>.
@@ -265,7 +265,9 @@ internal readonly record struct CommittedEntry(ulong Index, LogEntry? Entry, Pro
 /// <param name="State">Null when nothing was ever applied.</param>
 /// <param name="Index">Index of the last command, barrier or configuration in the state.</param>
 /// <param name="Configuration">The committed configuration at that point.</param>
-internal sealed record MachineCapture(IStateCapture? State, ulong Index, ulong Term, ConfigurationPoint Configuration);
+/// <param name="TransientStateDuration">See <see cref="IStateMachine.TransientStateDuration"/>.</param>
+internal sealed record MachineCapture(
+    IStateCapture? State, ulong Index, ulong Term, ConfigurationPoint Configuration, TimeSpan TransientStateDuration);
 
 /// <summary>State captured for a rollback.</summary>
 /// <param name="MachineIndex">Index of the last command, barrier or configuration in the state.</param>

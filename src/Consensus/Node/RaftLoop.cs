@@ -130,6 +130,7 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
     protected override void EndRound()
     {
         TimeSpan now = _clock();
+        _core.Epoch = _parts.Time.GetUtcNow().UtcDateTime - now;
         VerifyArrived(now);
         // One flush can unblock more work: a committed configuration allows the next change to start.
         do

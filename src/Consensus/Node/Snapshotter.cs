@@ -55,14 +55,18 @@ internal sealed class Snapshotter : TimerEntry, IAsyncDisposable
         if (_check.IsCompleted) Start();
     }
 
-    public async ValueTask<(SnapshotMeta? Snapshot, string? Error)> TakeAsync(CancellationToken cancellation)
+    /// <param name="earlier">The state to store; null for the current one.</param>
+    public async ValueTask<(SnapshotMeta? Snapshot, string? Error)> TakeAsync(
+        CancellationToken cancellation, MachineCapture? earlier = null)
     {
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _stop.Token);
         using IDisposable turn = await _snapshotLock.EnterAsync(linked.Token).ConfigureAwait(false);
         long start = Stopwatch.GetTimestamp();
         try
         {
-            MachineCapture capture = await _apply.RunAsync(static loop => loop.Capture()).WaitAsync(linked.Token).ConfigureAwait(false);
+            if (earlier is { Index: var index } && (await _files.RunAsync(_store.List).ConfigureAwait(false)).Any(s => s.Index >= index))
+                return (null, null);
+            MachineCapture capture = earlier ?? await CaptureAsync(linked.Token).ConfigureAwait(false);
             if (capture.State is null) return (null, RaftErrors.NothingNew);
             Log.SnapshotStarting(_logger, capture.Index);
             long writing = Stopwatch.GetTimestamp();
@@ -103,8 +107,9 @@ internal sealed class Snapshotter : TimerEntry, IAsyncDisposable
         {
             if (_wanted || status.LastLogIndex - status.LastSnapshotIndex >= Policy.Threshold)
             {
+                MachineCapture? earlier = _wanted ? null : await OutlastTransientStateAsync().ConfigureAwait(false);
                 _wanted = false;
-                (_, string? error) = await TakeAsync(_stop.Token).ConfigureAwait(false);
+                (_, string? error) = await TakeAsync(_stop.Token, earlier).ConfigureAwait(false);
                 if (error is not null) Log.SnapshotFailed(_logger, error);
             }
         }
@@ -120,6 +125,20 @@ internal sealed class Snapshotter : TimerEntry, IAsyncDisposable
         }
 
         Start();
+    }
+
+    private Task<MachineCapture> CaptureAsync(CancellationToken cancellation) =>
+        _apply.RunAsync(static loop => loop.Capture()).WaitAsync(cancellation);
+
+    /// <summary>Returns a capture after its <see cref="IStateMachine.TransientStateDuration"/>. Null if that is zero.</summary>
+    private async Task<MachineCapture?> OutlastTransientStateAsync()
+    {
+        MachineCapture capture;
+        using (await _snapshotLock.EnterAsync(_stop.Token).ConfigureAwait(false))
+            capture = await CaptureAsync(_stop.Token).ConfigureAwait(false);
+        if (capture.TransientStateDuration <= TimeSpan.Zero) return null;
+        await Task.Delay(capture.TransientStateDuration, _timers.Time, _stop.Token).ConfigureAwait(false);
+        return capture;
     }
 
     private async Task<SnapshotMeta> WriteAsync(MachineCapture capture, CancellationToken cancellation)

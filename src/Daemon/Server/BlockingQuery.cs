@@ -79,7 +79,6 @@ internal sealed class BlockingQuery(IServerContext server, LeaderGate gate)
             ClusterState state = server.Store.Current;
             QueryOutcome<T> outcome = await EvaluateAsync(request, state, argument, watches, run);
             if (watches is null || outcome.Error is not null) return Result(outcome);
-            if (outcome.ChangeMayLowerIndex && outcome.Index < before?.Index) return Result(outcome);
             // A table-wide index advances with every write, but the result is unchanged while the object stays missing.
             if (outcome.NotFound && wasNotFound) minimum = Math.Max(minimum, outcome.Index);
             wasNotFound = outcome.NotFound;
@@ -167,12 +166,6 @@ internal readonly record struct QueryOutcome<T>(
 {
     /// <inheritdoc cref="QueryMeta.FilteredByAcls"/>
     public bool FilteredByAcls { get; init; }
-
-    /// <summary>
-    /// Whether a lower index than in the previous evaluation ends the wait. The index of a KV prefix can fall when a parent tree is
-    /// deleted, because that tombstone is outside the prefix.
-    /// </summary>
-    public bool ChangeMayLowerIndex { get; init; }
 
     public static implicit operator QueryOutcome<T>(QueryResult<T> result) => new(result.Index, result.Value);
 

@@ -34,8 +34,6 @@ internal sealed class ServerGauges : IDisposable
     private readonly IMetricSeries _billable;
     private readonly UsageGauge _peerings;
     private readonly CertificateGauges _certificates;
-    private readonly DateTime _startedAt;
-    private readonly long _start;
     private (ulong Index, DateTime AppendedAt) _oldest;
     private ITimer? _timer;
     private int _seconds;
@@ -49,8 +47,6 @@ internal sealed class ServerGauges : IDisposable
         _members = members;
         _log = log;
         _metrics = metrics;
-        _startedAt = server.Time.GetUtcNow().UtcDateTime;
-        _start = server.Time.GetTimestamp();
         _datacenter = new MetricLabel("datacenter", server.Datacenter);
         _nodes = Gauge("state.nodes");
         _services = Gauge("state.services");
@@ -142,9 +138,8 @@ internal sealed class ServerGauges : IDisposable
     {
         ulong first = _log.FirstIndex;
         if (first != _oldest.Index) _oldest = (first, AppendedAt(first));
-        // Use the same clock as Raft's entry timestamps, which ignores wall clock changes after startup.
-        DateTime now = _startedAt + _server.Time.GetElapsedTime(_start);
-        return _oldest.AppendedAt == default ? 0 : (now - _oldest.AppendedAt).TotalMilliseconds;
+        DateTime now = _server.Time.GetUtcNow().UtcDateTime;
+        return _oldest.AppendedAt == default ? 0 : Math.Max(0, (now - _oldest.AppendedAt).TotalMilliseconds);
     }
 
     private DateTime AppendedAt(ulong index)

@@ -26,6 +26,7 @@ internal sealed record ServerRaft(
             new WatchHub(agent.Timers), agent.Time, agent.Metrics, agent.Loggers.CreateLogger("agent.fsm"), config.Limits.KvChangeLogSize)
         {
             LevelApplying = storage.RaiseLevel,
+            ReplayEnd = storage.Log.LastIndex,
         };
         var fence = new ServerFence(agent.Cluster, config.Node.Name);
         var node = new Deferred<RaftNode>();

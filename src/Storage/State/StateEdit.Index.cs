@@ -1,3 +1,4 @@
+using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.Tables;
 using Consul.Fast.Storage.Watches;
 
@@ -53,8 +54,23 @@ internal sealed partial class StateEdit
     public void RaiseKind(string kind, ulong index) =>
         RaisePrefixed(IndexNames.KindPrefix, kind.Length == 0 ? IndexNames.TypicalKind : kind, index);
 
-    /// <summary>Replaces a service's index row with an equal one, which invalidates the results cached on the row.</summary>
-    public void RefreshService(string service) => RaiseServiceName(service, 0);
+    /// <summary>
+    /// Reports that a row has left a service's results, where Consul raises no index. Replacing the service's index row with an equal one
+    /// wakes its watchers, and invalidates the results cached on the row.
+    /// </summary>
+    public void ReportRemoval(string service)
+    {
+        RemovalIndexes.Record(this, RemovalScope.Service, service);
+        RaiseServiceName(service, 0);
+    }
+
+    /// <summary>Like <see cref="ReportRemoval(string)"/>, for the results of an instance's name and kind.</summary>
+    public void ReportRemoval(NodeService instance)
+    {
+        ReportRemoval(instance.Service);
+        RemovalIndexes.Record(this, RemovalScope.Kind, instance.Kind.Length == 0 ? IndexNames.TypicalKind : instance.Kind);
+        RaiseKind(instance.Kind, 0);
+    }
 
     /// <summary>Notifies a table's watches on a service.</summary>
     public void ReportService(WatchTable table, string service)

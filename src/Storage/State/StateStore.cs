@@ -47,6 +47,12 @@ public sealed class StateStore(
     /// <summary>Called with a state's level before the state is published, if the level may have changed. May block or throw.</summary>
     public Action<int>? LevelApplying { get; init; }
 
+    /// <summary>The log's last index when the server started. A lock-delay from an earlier entry runs from that entry's time.</summary>
+    public ulong ReplayEnd { get; init; }
+
+    /// <inheritdoc/>
+    public TimeSpan TransientStateDuration => _lockDelays.LongestRemaining;
+
     /// <summary>Returns a key's remaining lock-delay, or zero if there is none. Local to this server and measured by its clock.</summary>
     public TimeSpan KvLockDelay(ReadOnlySpan<byte> key) => _lockDelays.Remaining(key);
 
@@ -57,7 +63,10 @@ public sealed class StateStore(
         try
         {
             for (int done = 0; done < entries.Length;)
-                foreach (LogEntry entry in _lookahead.Next(_edit.Kv, entries[done..])) results[done++] = Apply(entry);
+            {
+                foreach (LogEntry entry in _lookahead.Next(_edit.Kv, entries[done..]))
+                    results[done++] = entry.Index <= ReplayEnd ? Replay(entry) : Apply(entry);
+            }
         }
         catch (FatalApplyException)
         {
@@ -114,7 +123,6 @@ public sealed class StateStore(
         _edit.Reset(tables);
         _edit.NextBatch();
         _chunks.Restore(capture.Chunks);
-        _lockDelays.Clear();
         var state = new ClusterState(tables, _current.Version + 1, previous: null, logs: new ChangeLogs(kvLogBytes, CatalogLogBytes));
         state.Logs.Kv.StartAt(state.KvTableIndex, replacesState: _current.Version > 1);
         state.Logs.Catalog.StartAt(state.DumpIndex, replacesState: _current.Version > 1);
@@ -126,6 +134,20 @@ public sealed class StateStore(
         }
 
         Watches.Abandon(_current.Version);
+    }
+
+    /// <summary>Only replayed entries are aged, so that a clock that differs from the leader's cannot shorten other lock-delays.</summary>
+    private object? Replay(LogEntry entry)
+    {
+        int first = _edit.LockDelays.Count;
+        object? result = Apply(entry);
+        for (int i = first; i < _edit.LockDelays.Count && entry.AppendedAt != default; i++)
+        {
+            TimeSpan age = time.GetUtcNow().UtcDateTime - entry.AppendedAt;
+            if (age > TimeSpan.Zero) _edit.LockDelays[i] = _edit.LockDelays[i] with { Delay = _edit.LockDelays[i].Delay - age };
+        }
+
+        return result;
     }
 
     private object? Apply(LogEntry entry)

@@ -96,12 +96,12 @@ public sealed partial class IntentionConversationTests
             foreach (string path in paths)
             {
                 Reply now = await server.GetAsync(path);
-                // Removing a gateway wakes no query, because its index is removed with it.
-                if (now.Body != waiting[path].Before.Body && now.Index > waiting[path].Before.Index)
-                    await Until.True(() => waiting[path].Next.IsCompleted, $"{name} wakes {path}");
+                if (now.Body == waiting[path].Before.Body) continue;
+                await Until.True(() => waiting[path].Next.IsCompleted, $"{name} wakes {path}");
+                waiting.Remove(path);
             }
 
-            // Consul wakes more queries: it also wakes those that watch adjacent entries.
+            // Of the queries whose result is unchanged, Consul wakes more: it also wakes those that watch adjacent entries.
             string[] woken = [.. waiting.Where(static pair => pair.Value.Next.IsCompleted).Select(static pair => pair.Key)];
             Assert.Equal((name, ""), (name, string.Join(' ', woken.Except(write.Woke))));
             await over.CancelAsync();

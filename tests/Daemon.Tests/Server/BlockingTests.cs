@@ -68,7 +68,7 @@ public sealed class BlockingTests : IAsyncLifetime
     [Theory]
     [InlineData("recurse")]
     [InlineData("keys")]
-    public async Task Prefix_query_wakes_when_the_deletion_of_a_parent_lowers_its_index(string mode)
+    public async Task Prefix_query_gets_a_higher_index_from_the_deletion_of_a_parent(string mode)
     {
         await _server.PutAsync("/v1/kv/parent/dir/a", "1");
         await _server.DeleteAsync("/v1/kv/parent/dir/a");
@@ -78,7 +78,7 @@ public sealed class BlockingTests : IAsyncLifetime
         await AsleepAsync(1);
         await _server.DeleteAsync("/v1/kv/parent/?recurse");
         Reply woken = await watch.WaitAsync(Until.Deadline);
-        Assert.Equal((404, index - 1), (woken.Status, woken.Index));
+        Assert.Equal((404, index + 1), (woken.Status, woken.Index));
     }
 
     [Fact]

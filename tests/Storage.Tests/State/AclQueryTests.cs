@@ -26,7 +26,7 @@ public sealed class AclQueryTests : IDisposable
         Assert.Null(_fixture.State.AclPolicyByName("old", null).Value);
         Apply(CommandType.AclPolicyDelete, new AclPolicyDeleteRequest([Policy]), AclPolicyDeleteRequestCodec.Write);
         Assert.Empty(_fixture.State.AclTokenByAccessor(Accessor.ToUpperInvariant(), null).Value!.Policies!);
-        Assert.Equal((2ul, 4ul), (_fixture.State.AclTokens(null).Index, _fixture.State.AclPolicy(Policy, null).Index));
+        Assert.Equal((4ul, 4ul), (_fixture.State.AclTokens(null).Index, _fixture.State.AclPolicy(Policy, null).Index));
     }
 
     [Fact]

@@ -63,14 +63,14 @@ public sealed class SnapshotTests : IDisposable
     }
 
     [Fact]
-    public void Restore_clears_lock_delays()
+    public void Restore_keeps_running_lock_delays()
     {
         Fill(_fixture);
         byte[] saved = _fixture.Snapshot();
         _fixture.Apply(new DeregisterRequest { Node = "n1" });
         Assert.NotEqual(TimeSpan.Zero, _fixture.Store.KvLockDelay("k"u8));
         _fixture.Store.Restore(new MemoryStream(saved));
-        Assert.Equal(TimeSpan.Zero, _fixture.Store.KvLockDelay("k"u8));
+        Assert.NotEqual(TimeSpan.Zero, _fixture.Store.KvLockDelay("k"u8));
     }
 
     [Fact]

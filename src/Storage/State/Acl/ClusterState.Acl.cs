@@ -4,10 +4,7 @@ using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Storage.State;
 
-/// <summary>
-/// ACL queries. Links carry their targets' current names, and dangling links are omitted; such a change alone does not wake blocking
-/// queries.
-/// </summary>
+/// <summary>ACL queries. Links carry their targets' current names, and dangling links are omitted.</summary>
 public sealed partial class ClusterState
 {
     /// <summary>Whether any token has ever been written. The next two properties do the same for policies and roles.</summary>
@@ -22,14 +19,14 @@ public sealed partial class ClusterState
         new(Tables.Generic.Get(AclTables.Tokens), Tables.Generic.Get(AclTables.Policies), Tables.Generic.Get(AclTables.Roles));
 
     public QueryResult<AclToken?> AclTokenBySecret(string secret, WatchSet? watches) =>
-        new(IndexOf(IndexNames.AclTokens), Refresh(Row(AclTables.Tokens, RowKey.FromText(secret), watches)));
+        Link(Row(AclTables.Tokens, RowKey.FromText(secret), watches), watches);
 
     public QueryResult<AclToken?> AclTokenByAccessor(string accessor, WatchSet? watches) =>
-        new(IndexOf(IndexNames.AclTokens), Refresh(Row(AclTables.TokensByAccessor, RowKey.FromUuid(accessor), watches)));
+        Link(Row(AclTables.TokensByAccessor, RowKey.FromUuid(accessor), watches), watches);
 
     /// <summary>Returns all tokens, ordered by secret ID.</summary>
     public QueryResult<IReadOnlyList<AclToken>> AclTokens(WatchSet? watches) =>
-        new(IndexOf(IndexNames.AclTokens), [.. Rows(AclTables.Tokens, [], watches).Select(token => Refresh(token)!)]);
+        LinkAll(Rows(AclTables.Tokens, [], watches), AclTokenIndex, token => Link(token, watches: null), watches);
 
     /// <summary>Returns expired tokens, oldest first.</summary>
     /// <param name="local">True for local tokens, false for global tokens.</param>
@@ -81,46 +78,67 @@ public sealed partial class ClusterState
         new(IndexOf(IndexNames.AclPolicies), Row(AclTables.PoliciesByName, RowKey.FromName(name), watches));
 
     public QueryResult<AclRole?> AclRole(string id, WatchSet? watches) =>
-        new(IndexOf(IndexNames.AclRoles), Refresh(Row(AclTables.Roles, RowKey.FromUuid(id), watches)));
+        Link(Row(AclTables.Roles, RowKey.FromUuid(id), watches), watches);
 
     public QueryResult<AclRole?> AclRoleByName(string name, WatchSet? watches) =>
-        new(IndexOf(IndexNames.AclRoles), Refresh(Row(AclTables.RolesByName, RowKey.FromName(name), watches)));
+        Link(Row(AclTables.RolesByName, RowKey.FromName(name), watches), watches);
 
     /// <summary>Returns all roles, ordered by ID.</summary>
     public QueryResult<IReadOnlyList<AclRole>> AclRoles(WatchSet? watches) =>
-        new(IndexOf(IndexNames.AclRoles), [.. Rows(AclTables.Roles, [], watches).Select(role => Refresh(role)!)]);
+        LinkAll(Rows(AclTables.Roles, [], watches), AclRoleIndex, role => Link(role, watches: null), watches);
 
-    private AclToken? Refresh(AclToken? token)
+    private static QueryResult<IReadOnlyList<T>> LinkAll<T>(List<T> rows, ulong index, Func<T, QueryResult<T?>> link, WatchSet? watches)
+        where T : class
     {
-        if (token is null) return null;
-        IReadOnlyList<AclLink>? policies = Refresh(token.Policies, PolicyName);
-        IReadOnlyList<AclLink>? roles = Refresh(token.Roles, RoleName);
-        return ReferenceEquals(policies, token.Policies) && ReferenceEquals(roles, token.Roles)
-            ? token : token with { Policies = policies, Roles = roles };
-    }
-
-    private AclRole? Refresh(AclRole? role)
-    {
-        if (role is null) return null;
-        IReadOnlyList<AclLink>? policies = Refresh(role.Policies, PolicyName);
-        return ReferenceEquals(policies, role.Policies) ? role : role with { Policies = policies };
-    }
-
-    private string? PolicyName(string id) => Tables.Generic.Get(AclTables.Policies).Get(RowKey.FromUuid(id))?.Name;
-
-    private string? RoleName(string id) => Tables.Generic.Get(AclTables.Roles).Get(RowKey.FromUuid(id))?.Name;
-
-    /// <returns>The original list if all links are current, which is the common case.</returns>
-    private static IReadOnlyList<AclLink>? Refresh(IReadOnlyList<AclLink>? links, Func<string, string?> getName)
-    {
-        if (links is null or { Count: 0 } || links.All(link => link.Name == getName(link.Id))) return links;
-        var present = new List<AclLink>(links.Count);
-        foreach (AclLink link in links)
+        watches?.AddPrefix(WatchTable.Generic, AclTables.Policies.GetTopic([]));
+        watches?.AddPrefix(WatchTable.Generic, AclTables.Roles.GetTopic([]));
+        for (int i = 0; i < rows.Count; i++)
         {
-            if (getName(link.Id) is { } name) present.Add(link.Name == name ? link : link with { Name = name });
+            QueryResult<T?> linked = link(rows[i]);
+            (index, rows[i]) = (Math.Max(index, linked.Index), linked.Value!);
         }
 
-        return present;
+        return new(index, rows);
+    }
+
+    private QueryResult<AclToken?> Link(AclToken? token, WatchSet? watches)
+    {
+        ulong index = AclTokenIndex;
+        if (token is null) return new(index, null);
+        IReadOnlyList<AclLink>? policies = Refresh(token.Policies, id => FindPolicyName(id, watches), ref index);
+        IReadOnlyList<AclLink>? roles = Refresh(token.Roles, id => FindRoleName(id, watches), ref index);
+        bool isCurrent = ReferenceEquals(policies, token.Policies) && ReferenceEquals(roles, token.Roles);
+        return new(index, isCurrent ? token : token with { Policies = policies, Roles = roles });
+    }
+
+    private QueryResult<AclRole?> Link(AclRole? role, WatchSet? watches)
+    {
+        ulong index = AclRoleIndex;
+        if (role is null) return new(index, null);
+        IReadOnlyList<AclLink>? policies = Refresh(role.Policies, id => FindPolicyName(id, watches), ref index);
+        return new(index, ReferenceEquals(policies, role.Policies) ? role : role with { Policies = policies });
+    }
+
+    private QueryResult<string?> FindPolicyName(string id, WatchSet? watches) =>
+        Row(AclTables.Policies, RowKey.FromUuid(id), watches) is { } found ? new(found.ModifyIndex, found.Name) : new(AclPolicyIndex, null);
+
+    private QueryResult<string?> FindRoleName(string id, WatchSet? watches) =>
+        Row(AclTables.Roles, RowKey.FromUuid(id), watches) is { } found ? new(found.ModifyIndex, found.Name) : new(AclRoleIndex, null);
+
+    /// <param name="index">Raised to the last change of a link's target.</param>
+    /// <returns>The original list if all links are current, which is the common case.</returns>
+    private static IReadOnlyList<AclLink>? Refresh(IReadOnlyList<AclLink>? links, Func<string, QueryResult<string?>> find, ref ulong index)
+    {
+        List<AclLink>? present = null;
+        for (int i = 0; i < links?.Count; i++)
+        {
+            (ulong changed, string? name) = find(links[i].Id);
+            index = Math.Max(index, changed);
+            if (name != links[i].Name) present ??= [.. links.Take(i)];
+            if (name is not null) present?.Add(links[i] with { Name = name });
+        }
+
+        return present ?? links;
     }
 }
 

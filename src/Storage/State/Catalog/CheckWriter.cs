@@ -78,7 +78,12 @@ internal static class CheckWriter
         if (check.ServiceId.Length > 0)
         {
             edit.RaiseServiceName(check.ServiceName, index);
-            if (ServiceWriter.Find(edit, check.Node, check.ServiceId) is { } service) edit.RaiseKind(service.Kind, index);
+            if (ServiceWriter.Find(edit, check.Node, check.ServiceId) is { } service)
+            {
+                edit.RaiseKind(service.Kind, index);
+                // The check still has the name from before its instance was renamed.
+                if (service.Service != check.ServiceName) edit.ReportRemoval(service);
+            }
         }
         else
         {
@@ -132,16 +137,14 @@ internal static class CheckWriter
         edit.ReportService(WatchTable.ServiceChecks, check.ServiceName);
     }
 
-    /// <summary>
-    /// Unlinks a check's old version. If the check moves to another instance, invalidates the former services' cached results without
-    /// advancing their index.
-    /// </summary>
+    /// <summary>Unlinks a check's old version, and reports it as removed from the services that it leaves.</summary>
     private static void Detach(StateEdit edit, HealthCheck existing, HealthCheck replacement)
     {
         RemoveSecondary(edit, existing);
+        if (existing.ServiceName.Length > 0 && existing.ServiceName != replacement.ServiceName) edit.ReportRemoval(existing.ServiceName);
         if (existing.ServiceId.Equals(replacement.ServiceId, StringComparison.OrdinalIgnoreCase)) return;
-        if (existing.ServiceId.Length == 0) NodeWriter.RaiseServices(edit, 0, existing.Node);
-        else if (ServiceWriter.Find(edit, existing.Node, existing.ServiceId) is { } service) edit.RefreshService(service.Service);
+        if (existing.ServiceId.Length == 0) ServiceWriter.OnNode(edit, existing.Node).ForEach(edit.ReportRemoval);
+        else if (ServiceWriter.Find(edit, existing.Node, existing.ServiceId) is { } service) edit.ReportRemoval(service);
     }
 
     private static void RemoveSecondary(StateEdit edit, HealthCheck check)

@@ -68,12 +68,15 @@ public sealed partial class ClusterState
         return new QueryResult<IReadOnlyList<ServiceInstance>>(index, instances);
     }
 
-    /// <summary>Returns a node and its services, ordered by ID; null with index 0 for an unknown node.</summary>
+    /// <summary>Returns a node and its services, ordered by ID; null for an unknown node.</summary>
     public QueryResult<(Node Node, IReadOnlyList<NodeService> Services)?> NodeServices(string nameOrIdPrefix, WatchSet? watches)
     {
         Node? node = FindNode(nameOrIdPrefix);
         WatchNode(watches, node?.Name ?? nameOrIdPrefix);
-        if (node is null) return new QueryResult<(Node Node, IReadOnlyList<NodeService> Services)?>(0, null);
+        // Any new node may make an ID prefix match, or make it ambiguous.
+        if (watches is not null && FindNodeByName(nameOrIdPrefix) is null && MayBeIdPrefix(nameOrIdPrefix))
+            WatchRow(watches, "", IndexNames.Nodes);
+        if (node is null) return new QueryResult<(Node Node, IReadOnlyList<NodeService> Services)?>(IndexOf(IndexNames.Nodes), null);
         WatchScope(watches, WatchTable.Services, node.Name);
         ulong index = MaxIndex(IndexNames.Nodes, IndexNames.Services);
         return new QueryResult<(Node Node, IReadOnlyList<NodeService> Services)?>(index, (node, ServicesOn(node.Name)));
@@ -87,6 +90,9 @@ public sealed partial class ClusterState
         Watch(watches, PeerName, WatchTable.Services, key.Span);
         return Tables.Services.Get(key.Span);
     }
+
+    private static bool MayBeIdPrefix(string text) =>
+        text.Length >= MinIdPrefix && text.All(static c => c == '-' || char.IsAsciiHexDigit(c));
 
     private Node? FindNodeByIdPrefix(string prefix)
     {
@@ -133,9 +139,9 @@ public sealed partial class ClusterState
     private ulong ServiceIndex(string service, bool exists, bool withChecks, WatchSet? watches)
     {
         WatchRow(watches, IndexNames.ServicePrefix, service);
-        if (!exists && Row("", IndexNames.LastExtinction) is { } extinction) return extinction.Value;
-        if (Row(IndexNames.ServicePrefix, service) is { } row) return row.Value;
-        return withChecks ? DumpIndex : MaxIndex(IndexNames.Nodes, IndexNames.Services);
+        IndexRow? row = (exists ? null : Row("", IndexNames.LastExtinction)) ?? Row(IndexNames.ServicePrefix, service);
+        ulong stored = row?.Value ?? (withChecks ? DumpIndex : MaxIndex(IndexNames.Nodes, IndexNames.Services));
+        return Math.Max(stored, RemovalIndexes.Find(Tables, RemovalScope.Service, service));
     }
 
     private void WatchNode(WatchSet? watches, string name)

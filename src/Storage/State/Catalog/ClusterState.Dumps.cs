@@ -87,7 +87,7 @@ public sealed partial class ClusterState
     private ulong KindIndex(string kind, WatchSet? watches)
     {
         WatchRow(watches, IndexNames.KindPrefix, kind);
-        return Row(IndexNames.KindPrefix, kind)?.Value ?? 0;
+        return Math.Max(Row(IndexNames.KindPrefix, kind)?.Value ?? 0, RemovalIndexes.Find(Tables, RemovalScope.Kind, kind));
     }
 
     private void WatchCatalog(WatchSet? watches)

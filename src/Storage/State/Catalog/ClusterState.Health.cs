@@ -75,11 +75,27 @@ public sealed partial class ClusterState
         return new QueryResult<IReadOnlyList<HealthCheck>>(IndexOf(IndexNames.Checks), GetChecks(service));
     }
 
-    /// <summary>
-    /// Returns a service's checks with the service's index, which also advances when a node changes. For queries filtered by node metadata.
-    /// </summary>
-    public QueryResult<IReadOnlyList<HealthCheck>> ServiceChecksWithNodes(string service, WatchSet? watches) =>
-        new(ServiceIndex(service, exists: true, withChecks: true, watches), GetChecks(service));
+    /// <summary>Returns a service's checks with an index that also covers their nodes. For queries filtered by node metadata.</summary>
+    public QueryResult<IReadOnlyList<HealthCheck>> ServiceChecksWithNodes(string service, WatchSet? watches)
+    {
+        IReadOnlyList<HealthCheck> checks = ServiceChecks(service, watches).Value;
+        ulong index = ServiceIndex(service, exists: true, withChecks: true, watches);
+        // The service's index does not cover the nodes of renamed instances, whose checks keep the old name.
+        foreach (HealthCheck check in checks)
+        {
+            WatchNode(watches, check.Node);
+            index = Math.Max(index, FindNodeByName(check.Node)?.ModifyIndex ?? 0);
+        }
+
+        return new(index, checks);
+    }
+
+    /// <summary>Like <see cref="ChecksInState"/>, with an index that covers the nodes. For queries filtered by node metadata.</summary>
+    public QueryResult<IReadOnlyList<HealthCheck>> ChecksInStateWithNodes(string state, WatchSet? watches)
+    {
+        WatchRow(watches, "", IndexNames.Nodes);
+        return new(MaxIndex(IndexNames.Checks, IndexNames.Nodes), ChecksInState(state, watches).Value);
+    }
 
     /// <summary>Returns the checks in a state, ordered by node, then ID. The list of a standard state is shared by its readers.</summary>
     /// <param name="state">A <see cref="CheckStatus"/> (case-insensitive), or <c>any</c> (case-sensitive).</param>

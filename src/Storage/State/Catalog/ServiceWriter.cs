@@ -51,7 +51,7 @@ internal static class ServiceWriter
         if (!keepIndexes) service = service with { CreateIndex = existing?.CreateIndex ?? index, ModifyIndex = index };
         if (existing is not null)
         {
-            RemoveByName(edit, node, existing);
+            RemoveByName(edit, node, existing, service);
             RemoveByConnect(edit, node, existing);
         }
 
@@ -130,6 +130,7 @@ internal static class ServiceWriter
         if (ConnectName(service) is not { } connect) return;
         byte[] row = NameKey(node, connect, service.Id);
         edit.ServicesByConnect.Remove(row);
+        RemovalIndexes.Record(edit, RemovalScope.Mesh, connect);
         edit.Changes.Add(WatchTable.ConnectServices, row);
     }
 
@@ -143,14 +144,11 @@ internal static class ServiceWriter
         return service.Connect.Native ? service.Service : null;
     }
 
-    /// <summary>
-    /// Removes an instance from the name index and invalidates the results for that name, because a re-registration may change the service
-    /// name.
-    /// </summary>
-    private static void RemoveByName(StateEdit edit, string node, NodeService existing)
+    /// <summary>Removes an instance from the name index, because a re-registration may change its service name or kind.</summary>
+    private static void RemoveByName(StateEdit edit, string node, NodeService existing, NodeService replacement)
     {
         edit.ServicesByName.Remove(NameKey(node, existing));
-        edit.RefreshService(existing.Service);
+        if (existing.Service != replacement.Service || existing.Kind != replacement.Kind) edit.ReportRemoval(existing);
         edit.ReportService(WatchTable.Instances, existing.Service);
     }
 

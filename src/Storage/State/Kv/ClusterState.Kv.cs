@@ -63,7 +63,11 @@ public sealed partial class ClusterState
         if (prefix.IsEmpty) return KvTableIndex;
         ulong index = latest;
         foreach (ByteMapEntry<ulong> entry in Tables.Tombstones.WithPrefix(prefix)) index = Math.Max(index, entry.Value);
-        return index == 0 ? KvTableIndex : index;
+        if (latest > 0) return index;
+        // The deletion of a parent tree leaves its tombstone outside the prefix. Any key that exists was written after that.
+        for (int length = 1; length < prefix.Length && Tables.Tombstones.Count > 0; length++)
+            index = Math.Max(index, Tables.Tombstones.Get(prefix[..length]));
+        return index == 0 ? KvTableIndex : Math.Max(index, RemovalIndexes.Find(Tables, RemovalScope.Keys, ""));
     }
 }
 

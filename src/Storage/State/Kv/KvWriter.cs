@@ -95,6 +95,10 @@ internal static class KvWriter
             edit.Tombstones.Set(range, index);
             edit.SetIndex(IndexNames.Tombstones, index);
         }
+        else
+        {
+            RemovalIndexes.Record(edit, RemovalScope.Keys, "");
+        }
 
         edit.KvIndex = index;
         edit.Changes.AddRange(WatchTable.Kv, range);

@@ -15,6 +15,17 @@ internal sealed class LockDelayTable(TimeProvider time)
     private readonly Dictionary<byte[], long> _expiries = new(BytesComparer.Instance);
     private int _count;
     private int _sweepAt = SweepSize;
+    private long _lastExpiry = long.MinValue;
+
+    /// <summary>The time until all current delays have ended.</summary>
+    public TimeSpan LongestRemaining
+    {
+        get
+        {
+            long now = time.GetTimestamp();
+            lock (_gate) return now < _lastExpiry ? time.GetElapsedTime(now, _lastExpiry) : TimeSpan.Zero;
+        }
+    }
 
     public void Add(byte[] key, TimeSpan delay)
     {
@@ -23,6 +34,7 @@ internal sealed class LockDelayTable(TimeProvider time)
         {
             if (_expiries.Count >= _sweepAt) Sweep();
             _expiries[key] = expiry;
+            _lastExpiry = Math.Max(_lastExpiry, expiry);
             _count = _expiries.Count;
         }
     }
@@ -39,15 +51,6 @@ internal sealed class LockDelayTable(TimeProvider time)
             _expiries.GetAlternateLookup<ReadOnlySpan<byte>>().Remove(key);
             _count = _expiries.Count;
             return TimeSpan.Zero;
-        }
-    }
-
-    public void Clear()
-    {
-        lock (_gate)
-        {
-            _expiries.Clear();
-            _count = 0;
         }
     }
 

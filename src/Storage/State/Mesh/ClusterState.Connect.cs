@@ -10,25 +10,22 @@ namespace Consul.Fast.Storage.State;
 /// </summary>
 public sealed partial class ClusterState
 {
-    /// <summary>
-    /// Returns a service's Connect-capable instances. As in Consul, the index covers the requested service and its gateways; a proxy
-    /// registered under another name does not advance it.
-    /// </summary>
+    /// <summary>Returns a service's Connect-capable instances.</summary>
     public QueryResult<IReadOnlyList<ServiceInstance>> ConnectServiceNodes(string service, WatchSet? watches)
     {
         WatchScope(watches, WatchTable.ConnectServices, service);
         var instances = new List<ServiceInstance>();
+        ulong index = 0;
         var scope = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
         scope.AddScope(service);
         foreach (ByteMapEntry<NodeService> entry in Tables.ServicesByConnect.WithPrefix(scope.Span))
         {
             Node node = GetNode(entry.Key, scope.Span.Length);
-            // If the requested service has no index row, node changes determine the index.
             WatchNode(watches, node.Name);
+            index = Math.Max(index, Math.Max(node.ModifyIndex, entry.Value.ModifyIndex));
             instances.Add(new ServiceInstance(node, entry.Value));
         }
 
-        ulong index = 0;
         foreach (string gateway in GatewaysTo(service, ServiceKinds.TerminatingGateway, watches, ref index))
         {
             QueryResult<IReadOnlyList<ServiceInstance>> found = ServiceNodes(gateway, watches);

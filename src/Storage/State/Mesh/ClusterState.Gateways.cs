@@ -40,9 +40,11 @@ public sealed partial class ClusterState
     }
 
     /// <summary>Returns the names of the gateways of a kind that are linked to a service, regardless of protocol.</summary>
+    /// <param name="index">Raised to the last change of a link, and to the last removal of a link or a proxy.</param>
     private List<string> GatewaysTo(string service, string kind, WatchSet? watches, ref ulong index)
     {
         var gateways = new List<string>();
+        index = Math.Max(index, RemovalIndexes.Find(Tables, RemovalIndexes.GetScope(kind), service));
         foreach (GatewayService link in Rows(GatewayServices.ByService, RowKey.GetScope(service), watches))
         {
             if (link.GatewayKind != kind) continue;

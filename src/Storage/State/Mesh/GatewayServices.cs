@@ -145,6 +145,7 @@ internal static class GatewayServices
     {
         edit.Remove(Table, GetKey(row.Gateway, row.Service, row.Port));
         edit.Remove(ByService, GetKey(row.Service, row.Gateway, row.Port));
+        RemovalIndexes.Record(edit, RemovalIndexes.GetScope(row.GatewayKind), row.Service);
     }
 
     private static List<GatewayService> ForService(StateEdit edit, string service) => GetRows(edit, ByService, service);

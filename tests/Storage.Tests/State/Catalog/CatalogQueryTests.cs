@@ -92,7 +92,7 @@ public sealed class CatalogQueryTests : IDisposable
         _fixture.Register("n3", "bbbbbbbb-0000-0000-0000-000000000002");
         Assert.Equal(found, _fixture.State.FindNode(requested)?.Name);
         Assert.Equal(found, _fixture.State.NodeServices(requested, null).Value?.Node.Name);
-        Assert.Equal(found is null ? 0ul : 3ul, _fixture.State.NodeServices(requested, null).Index);
+        Assert.Equal(3ul, _fixture.State.NodeServices(requested, null).Index);
     }
 
     [Fact]

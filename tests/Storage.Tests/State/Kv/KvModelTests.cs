@@ -52,6 +52,7 @@ public sealed class KvModelTests
     {
         private readonly Dictionary<string, (string Value, ulong Index)> _entries = [];
         private Dictionary<string, ulong> _tombstones = [];
+        private ulong _emptiedAt;
 
         public ulong TableIndex { get; private set; }
 
@@ -64,10 +65,14 @@ public sealed class KvModelTests
         {
             if (prefix.Length == 0) return TableIndex;
             IEnumerable<ulong> entries = KeysUnder(prefix).Select(IndexOf);
-            IEnumerable<ulong> deletions =
-                _tombstones.Where(t => t.Key.StartsWith(prefix, StringComparison.Ordinal)).Select(static t => t.Value);
+            bool isEmpty = !entries.Any();
+            IEnumerable<ulong> deletions = _tombstones
+                .Where(t => t.Key.StartsWith(prefix, StringComparison.Ordinal) || (isEmpty && IsParent(t.Key)))
+                .Select(static t => t.Value);
             ulong newest = entries.Concat(deletions).DefaultIfEmpty().Max();
-            return newest == 0 ? TableIndex : newest;
+            return newest == 0 ? TableIndex : Math.Max(newest, isEmpty ? _emptiedAt : 0);
+
+            bool IsParent(string key) => key.Length > 0 && prefix.StartsWith(key, StringComparison.Ordinal);
         }
 
         public void Apply(string op, string key, string value, ulong requested, ulong index)
@@ -87,6 +92,7 @@ public sealed class KvModelTests
                 case KvsOp.DeleteTree when KeysUnder(key).Any():
                     foreach (string k in KeysUnder(key).ToList()) _entries.Remove(k);
                     if (key.Length > 0) _tombstones[key] = index;
+                    else _emptiedAt = index;
                     TableIndex = index;
                     break;
                 case "reap":

@@ -1,5 +1,6 @@
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
+using Consul.Fast.Storage.State;
 using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Storage.Tests.State;
@@ -10,6 +11,17 @@ public sealed class ConnectQueryTests : IDisposable
     private readonly StateFixture _fixture = new();
 
     public void Dispose() => _fixture.Dispose();
+
+    [Fact]
+    public void Index_of_a_removed_proxy_outlives_a_full_table_of_removals()
+    {
+        _fixture.Register("n1", service: Proxy("p", "web"));
+        _fixture.Register("n1", service: Proxy("q", "web") with { Service = "other" });
+        _fixture.Apply(new DeregisterRequest { Node = "n1", ServiceId = "q" });
+        Assert.Equal(3ul, _fixture.State.CheckConnectServiceNodes("web", null).Index);
+        for (int i = 0; i <= RemovalIndexes.RowsMax; i++) _fixture.Register("n2", service: Proxy("r", $"s{i}") with { Service = "moving" });
+        Assert.InRange(_fixture.State.CheckConnectServiceNodes("web", null).Index, 4ul, ulong.MaxValue);
+    }
 
     [Fact]
     public void Proxies_and_native_instances_are_found_under_their_destination()
@@ -58,11 +70,11 @@ public sealed class ConnectQueryTests : IDisposable
     }
 
     [Fact]
-    public void Catalog_index_covers_only_the_queried_service()
+    public void Catalog_index_covers_the_queried_service_and_its_proxies()
     {
         _fixture.Register("n1", service: StateFixture.Service("web"));
         _fixture.Register("n1", service: Proxy("p", "web"));
-        Assert.Equal(1ul, _fixture.State.ConnectServiceNodes("web", null).Index);
+        Assert.Equal(2ul, _fixture.State.ConnectServiceNodes("web", null).Index);
         _fixture.Register("n1", service: Proxy("f", "fresh"));
         Assert.Equal(3ul, _fixture.State.ConnectServiceNodes("fresh", null).Index);
         _fixture.Register("n2");

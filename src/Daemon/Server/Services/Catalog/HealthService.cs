@@ -20,7 +20,7 @@ internal sealed class HealthService
     {
         string datacenter = server.Datacenter;
         Selectable<HealthCheck> checks = FilterSelectors.HealthCheck;
-        _inState = new(queries, datacenter, checks, static (state, request, watches) => state.ChecksInState(request.State, watches))
+        _inState = new(queries, datacenter, checks, FindInState)
         {
             GetNode = static (state, check) => state.FindNode(check.Node),
             GetNodeName = static check => check.Node,
@@ -60,6 +60,11 @@ internal sealed class HealthService
         ServiceSpecificRequest request, AclFilter<IReadOnlyList<CheckServiceNode>> acl) => request.ServiceName.Length == 0
         ? new(RpcResult<IReadOnlyList<CheckServiceNode>>.Fail("Must provide service name"))
         : _instances.RunAsync(request, acl);
+
+    private static QueryResult<IReadOnlyList<HealthCheck>> FindInState(
+        ClusterState state, ChecksInStateRequest request, WatchSet? watches) => request.NodeMetaFilters is { Count: > 0 }
+        ? state.ChecksInStateWithNodes(request.State, watches)
+        : state.ChecksInState(request.State, watches);
 
     private static QueryResult<IReadOnlyList<HealthCheck>> FindChecks(
         ClusterState state, ServiceSpecificRequest request, WatchSet? watches) => request.NodeMetaFilters is { Count: > 0 }

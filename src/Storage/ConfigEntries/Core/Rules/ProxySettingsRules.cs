@@ -38,7 +38,7 @@ public static class ProxySettingsRules
         _ => null,
     };
 
-    private static bool IsPermissive(IConfigEntry? entry) =>
+    public static bool IsPermissive(IConfigEntry? entry) =>
         entry is ServiceConfigEntry { MutualTlsMode: Permissive } or ProxyConfigEntry { MutualTlsMode: Permissive };
 
     private static string? Check(AccessLogsConfig logs) => logs switch
