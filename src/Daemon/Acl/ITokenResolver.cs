@@ -36,6 +36,9 @@ internal sealed class ResolvedToken
 
     public static readonly ResolvedToken NotBootstrapped = Fail(AccessErrors.NotBootstrapped);
 
+    /// <summary>The server does not have the token, and cannot confirm that the cluster lacks it too. Callers retry this error.</summary>
+    public static readonly ResolvedToken Unverified = Fail(RpcErrors.NoLeader);
+
     public static readonly ResolvedToken Reserved = Fail(AccessErrors.ReservedSecret);
 
     /// <summary>The token's authorizer. Denies everything if resolution failed.</summary>

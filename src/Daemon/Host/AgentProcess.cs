@@ -258,10 +258,11 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
     {
         _role.Subscribe(_pools);
         if (_role is ClientNode client) client.Finder.ServerUp += _local.Agent.Syncer.TriggerFull;
+        (_role as ServerNode)?.OnLeaderFound(_local.Agent.Syncer.TriggerFullFromLeader);
         _pools.LanEvents.MemberChanged += _poolMetrics.OnMemberEvent;
         _pools.WanEvents.MemberChanged += _poolMetrics.OnMemberEvent;
         _pools.LanEvents.UserEventFired += _poolMetrics.OnUserEvent;
-        _pools.Announcements.LeaderElected += _local.Agent.Syncer.TriggerFull;
+        _pools.Announcements.LeaderElected += _local.Agent.Syncer.TriggerFullFromLeader;
     }
 
     private ServerNode CreateServer()

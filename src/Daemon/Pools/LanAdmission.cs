@@ -25,18 +25,23 @@ internal sealed class LanAdmission(string node, string nodeId, string datacenter
     public bool AdmitsMerge(IReadOnlyList<Member> members) => ValidateMerge(members) is null;
 
     /// <summary>Returns why the pool of these members must not be merged with this pool, or null if the merge is allowed.</summary>
-    public string? ValidateMerge(IReadOnlyList<Member> members) => Validate(members) ?? border.ValidateMerge(members);
+    /// <remarks>Two other members that share an ID do not prevent a merge, or they would keep all further agents out.</remarks>
+    public string? ValidateMerge(IReadOnlyList<Member> members) =>
+        Validate(members) ?? (members is [Member joining] ? FindOriginal(joining) : null) ?? border.ValidateMerge(members);
+
+    private static bool HasUniqueId(Member member) => member.Tag("id").Length > 0
+        && BuildVersion.TryFind(member.Tag("build"), out string version) && BuildVersion.IsAtLeast(version, s_uniqueIdsSince);
 
     private string? Validate(IReadOnlyList<Member> members)
     {
-        var names = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (Member member in members)
         {
             string id = member.Tag("id");
             if (id.Length > 0)
             {
                 if (member.Status == MemberStatus.Left) continue;
-                if (IdConflict(member, id, names) is { } conflict) return conflict;
+                if (id == nodeId && member.Name != node)
+                    return $"Member '{member.Name}' has conflicting node ID '{id}' with this agent's ID";
             }
 
             if (FindLocationError(member) is { } error) return error;
@@ -45,15 +50,13 @@ internal sealed class LanAdmission(string node, string nodeId, string datacenter
         return null;
     }
 
-    private string? IdConflict(Member member, string id, Dictionary<string, string> names)
+    /// <summary>Returns an error if a joining agent is a clone of a live member.</summary>
+    private string? FindOriginal(Member joining)
     {
-        if (id == nodeId && member.Name != node)
-            return $"Member '{member.Name}' has conflicting node ID '{id}' with this agent's ID";
-        if (names.TryGetValue(id, out string? other))
-            return $"Member '{member.Name}' has conflicting node ID '{id}' with member '{other}'";
-        if (BuildVersion.TryFind(member.Tag("build"), out string version) && BuildVersion.IsAtLeast(version, s_uniqueIdsSince))
-            names[id] = member.Name;
-        return null;
+        MemberList members = border.Members;
+        if (!HasUniqueId(joining) || members.Find(joining.Name) is { Status: MemberStatus.Alive }) return null;
+        return members.FirstOrDefault(joining.IsCloneOf) is { } original
+            ? $"Member '{joining.Name}' has conflicting node ID '{joining.Tag("id")}' with member '{original.Name}'" : null;
     }
 
     private string? FindLocationError(Member member)

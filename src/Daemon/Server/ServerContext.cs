@@ -28,7 +28,8 @@ internal sealed record ServerDependencies(
 
 /// <summary>The immutable context that a server's services and leader routines are built from. It is complete before any of them.</summary>
 internal sealed class ServerContext(
-    ServerDependencies agent, ServerRaft raft, ServerNetwork network, PrimaryRouting acl, ITokenResolver tokens) : IServerContext
+    ServerDependencies agent, ServerRaft raft, ServerNetwork network, ServerReadiness readiness, PrimaryRouting acl, ITokenResolver tokens)
+    : IServerContext
 {
     public ServerDependencies Agent => agent;
 
@@ -36,7 +37,7 @@ internal sealed class ServerContext(
 
     public ServerNetwork Network => network;
 
-    public ServerReadiness Readiness { get; } = new();
+    public ServerReadiness Readiness => readiness;
 
     /// <summary>The <c>agent.server</c> logger.</summary>
     public ILogger Logger { get; } = agent.Loggers.CreateLogger("agent.server");

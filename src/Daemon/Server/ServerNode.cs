@@ -173,6 +173,12 @@ internal sealed class ServerNode : IAgentRole
 
     public IEnumerable<StatGroup> GetStats() => ServerStats.Get(this, Config);
 
+    /// <summary>Calls a handler whenever this server learns of a leader. Autopilot may have deregistered it while it had none.</summary>
+    public void OnLeaderFound(Action handler) => Raft.Node.LeaderChanged += () =>
+    {
+        if (_server.Consensus.Status.LeaderAddress.Length > 0) handler();
+    };
+
     public void Subscribe(GossipPools pools)
     {
         pools.LanEvents.MemberChanged += OnMemberEvent;
@@ -328,7 +334,9 @@ internal sealed class ServerNode : IAgentRole
         var network = ServerNetwork.Create(agent);
         var raft = ServerRaft.Create(agent, storage, network);
         PrimaryRouting routing = ServerTokenResolvers.CreateRouting(agent);
-        return new ServerContext(agent, raft, network, routing, ServerTokenResolvers.Create(agent, raft, routing, routes));
+        var readiness = new ServerReadiness();
+        ITokenResolver tokens = ServerTokenResolvers.Create(agent, raft, readiness, routing, routes);
+        return new ServerContext(agent, raft, network, readiness, routing, tokens);
     }
 
     /// <summary>Registers the services that belong to no subsystem, and returns the components that must be disposed.</summary>
@@ -365,7 +373,7 @@ internal sealed class ServerNode : IAgentRole
     {
         ServerDependencies agent = server.Agent;
         var survey = new ServerSurvey(
-            server, agent.Config, agent.Lan, server.Network.Pool, agent.Tls, agent.Cluster, mesh.Ca, () => schedule.Failure);
+            server, agent.Config, agent.Lan, server.Network.Pool, agent.Tls, agent.Cluster, mesh.Ca, server.Levels, () => schedule.Failure);
         survey.AddTo(methods);
         new QuorumRecovery(server, survey, server.Raft.Node.ForceNewClusterAsync, agent.Cluster, agent.Lan, server.Logger).AddTo(methods);
     }

@@ -23,10 +23,10 @@ public sealed class LeaderFallbackResolverTests(AclFixture acl) : IClassFixture<
         Assert.Equal(AclFixture.Accessor, found.Token?.AccessorId);
 
         // The resolver asks whether it is behind between its first and its second lookup.
-        bool CatchUp()
+        TokenAuthority CatchUp()
         {
             store.Revert(leader.Store.Capture());
-            return true;
+            return TokenAuthority.Leader;
         }
     }
 }

@@ -28,13 +28,22 @@ public sealed class AdmissionTests
         "Member 'c1' has conflicting node ID 'me-id' with this agent's ID", s_lan.ValidateMerge([ClientMember("c1", ("id", "me-id"))]));
 
     [Fact]
-    public void Two_members_with_the_same_node_id_are_rejected() => Assert.Equal(
-        "Member 'c2' has conflicting node ID 'x' with member 'c1'",
-        s_lan.ValidateMerge([ClientMember("c1", ("id", "x")), ClientMember("c2", ("id", "x"))]));
+    public void Pool_that_contains_a_clone_can_be_joined() =>
+        Assert.Null(s_lan.ValidateMerge([ClientMember("c1", ("id", "x")), ClientMember("c2", ("id", "x"))]));
 
-    [Fact]
-    public void Old_agent_versions_may_share_a_node_id() => Assert.Null(
-        s_lan.ValidateMerge([ClientMember("c1", ("id", "x"), ("build", "0.8.4")), ClientMember("c2", ("id", "x"))]));
+    [Theory]
+    [InlineData("clone", "Member 'c2' has conflicting node ID 'x' with member 'c1'")]
+    [InlineData("renamed", null)]
+    [InlineData("original failed", null)]
+    [InlineData("old version", null)]
+    public void Joining_agent_with_the_node_id_of_a_live_member_is_rejected(string kind, string? error)
+    {
+        Member original = ClientMember("c1", ("id", "x")) with { Status = kind == "original failed" ? MemberStatus.Failed : MemberStatus.Alive };
+        Member joining = ClientMember("c2", ("id", "x"), ("build", kind == "old version" ? "0.8.4" : "1.10.0"))
+            with { Address = original.Address, Port = kind == "renamed" ? original.Port : 1 };
+        var border = new ForeignServerFilter(new ClusterIdentity(null, NullLogger.Instance), () => [original], NullLogger.Instance);
+        Assert.Equal(error, new LanAdmission("me", "me-id", "dc1", border).ValidateMerge([joining]));
+    }
 
     [Fact]
     public void Members_that_left_are_ignored() => Assert.Null(s_lan.ValidateMerge(

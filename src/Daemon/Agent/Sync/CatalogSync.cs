@@ -43,12 +43,13 @@ internal sealed class CatalogSync(
     /// <summary>
     /// Compares the whole local state with the catalog, then syncs the differences. Returns the error that ended the pass, or null.
     /// </summary>
-    public async Task<string?> SyncFullAsync(CancellationToken cancellation)
+    public async Task<string?> SyncFullAsync(CancellationToken cancellation, bool allowStale = true)
     {
         await _turn.WaitAsync(cancellation).ConfigureAwait(false);
         try
         {
-            return await CompareAsync(cancellation).ConfigureAwait(false) ?? await RepairAsync(cancellation).ConfigureAwait(false);
+            return await CompareAsync(allowStale, cancellation).ConfigureAwait(false)
+                ?? await RepairAsync(cancellation).ConfigureAwait(false);
         }
         finally
         {
@@ -75,9 +76,9 @@ internal sealed class CatalogSync(
         }
     }
 
-    private async Task<string?> CompareAsync(CancellationToken cancellation)
+    private async Task<string?> CompareAsync(bool allowStale, CancellationToken cancellation)
     {
-        NodeSpecificRequest Request() => ReadRequest(allowStale: true, cancellation);
+        NodeSpecificRequest Request() => ReadRequest(allowStale, cancellation);
         RpcResult<NodeServiceList> known = await services.CallAsync(CatalogMethods.NodeServiceList, Request()).ConfigureAwait(false);
         if (known.Error is not null) return known.Error;
         RpcResult<IReadOnlyList<HealthCheck>> checks = await services.CallAsync(HealthMethods.NodeChecks, Request()).ConfigureAwait(false);

@@ -38,6 +38,7 @@ internal sealed class StateSyncer(CatalogSync sync, SyncIntervals intervals, Fun
 
     private int _changesWanted;
     private int _fullWanted;
+    private int _leaderWanted;
     private int _pauses;
     private int _earlyRetries;
     private volatile string? _rejection;
@@ -62,6 +63,13 @@ internal sealed class StateSyncer(CatalogSync sync, SyncIntervals intervals, Fun
 
     /// <summary>Requests a full sync soon, after a new server was seen or a token changed.</summary>
     public void TriggerFull() => Trigger(ref _fullWanted);
+
+    /// <summary>Requests a full sync with the leader's state, because a follower may not have installed a restored snapshot yet.</summary>
+    public void TriggerFullFromLeader()
+    {
+        Volatile.Write(ref _leaderWanted, 1);
+        TriggerFull();
+    }
 
     /// <summary>Pauses syncing until the matching <see cref="Resume"/>.</summary>
     public void Pause() => Interlocked.Increment(ref _pauses);
@@ -111,7 +119,8 @@ internal sealed class StateSyncer(CatalogSync sync, SyncIntervals intervals, Fun
     {
         // This full sync covers all changes up to this point.
         Volatile.Write(ref _fullWanted, 0);
-        string? error = await sync.SyncFullAsync(stop).ConfigureAwait(false);
+        bool allowStale = Interlocked.Exchange(ref _leaderWanted, 0) == 0;
+        string? error = await sync.SyncFullAsync(stop, allowStale).ConfigureAwait(false);
         _rejection = error is null || CatalogRejection.IsOutage(error) ? null : error;
         if (error is null) return true;
         logger.FullSyncFailed(error);

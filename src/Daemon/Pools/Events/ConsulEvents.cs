@@ -15,7 +15,7 @@ internal sealed class ConsulEvents(ILogger logger)
 
     private const string Prefix = "consul:";
 
-    /// <summary>Raised when there is a new leader.</summary>
+    /// <summary>Raised when there is a new leader, or the leader has restored a snapshot.</summary>
     public event Action? LeaderElected;
 
     /// <summary>Raised for a user event, with the prefix removed from its name. Handlers must be quick.</summary>

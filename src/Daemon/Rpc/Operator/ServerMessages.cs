@@ -57,6 +57,10 @@ public sealed record ServerReport
 
     /// <summary>The cluster's state level, as far as the server has applied the log.</summary>
     public int StateLevel { get; init; }
+
+    /// <summary>Whether the server has ignored an idempotency key, and the state level is still too low. Omitted if false.</summary>
+    [Field(OmitEmpty = true)]
+    public bool IgnoresIdempotencyKeys { get; init; }
 }
 
 /// <summary>The status of a server in the datacenter, as observed by another server.</summary>

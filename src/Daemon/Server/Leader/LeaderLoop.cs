@@ -55,7 +55,10 @@ internal sealed class LeaderLoop(
     /// <summary>A monotonic clock.</summary>
     private TimeSpan Clock => time.GetElapsedTime(_started);
 
-    /// <summary>Raised when this server is elected, before it has established leadership.</summary>
+    /// <summary>
+    /// Raised when this server is elected, before it has established leadership, and again after a snapshot restore. Both make the agents
+    /// compare their registrations with the catalog.
+    /// </summary>
     public event Action? Elected;
 
     public void Start()
@@ -197,6 +200,7 @@ internal sealed class LeaderLoop(
                     TakeOver outcome = await TakeOverAsync(established, leadership);
                     if (outcome == TakeOver.HandedOver) return;
                     established = outcome == TakeOver.Done || (outcome == TakeOver.Waiting && established);
+                    if (established && reestablished is not null) RaiseElected();
                     reestablished?.TrySetResult(established ? null : NotReestablished);
                     reestablished = null;
                     due = Clock + (established ? ReconcileInterval : RetryInterval);

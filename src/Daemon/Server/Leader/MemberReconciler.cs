@@ -99,10 +99,17 @@ internal sealed class MemberReconciler(
 
     private async ValueTask AddAsync(Member member, ServerTags? server)
     {
-        if (server is not null && raft is not null && await raft.AddAsync(member, server) is { } error)
+        // Registering a clone would rename the original's node, which deletes its services and sessions.
+        if (FindOriginal(member) is { } original)
+            ServerLog.ReconcileFailed(logger, member.Name, $"it has the node ID of {original.Name}; delete node-id in its data directory");
+        else if (server is not null && raft is not null && await raft.AddAsync(member, server) is { } error)
             ServerLog.ReconcileFailed(logger, member.Name, error);
         else await RegisterAliveAsync(member, server);
     }
+
+    private Member? FindOriginal(Member member) =>
+        member.Tag("id") is { Length: > 0 } id && store.Current.FindNodeById(id) is { } node && node.Name != member.Name
+        && membership.Members.Find(node.Name) is { } original && member.IsCloneOf(original) ? original : null;
 
     private bool ShouldHandle(Member member, ServerTags? server) => member.Tag("dc") == datacenter &&
         (member.Tag("role") == "node" || server is { Segment: "" });

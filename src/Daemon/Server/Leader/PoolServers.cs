@@ -27,6 +27,9 @@ internal sealed class PoolServers(IMembership lan, StateStore store)
         return [.. servers.Values];
     }
 
+    /// <summary>Returns whether a node has sessions, which its deregistration would end.</summary>
+    public bool HasSessions(string node) => store.Current.NodeSessions(node, watches: null).Value.Count > 0;
+
     /// <summary>Returns the name of another server in bootstrap mode, or null if there is none.</summary>
     public string? OtherBootstrapServer(string name)
     {

@@ -21,6 +21,10 @@ internal sealed class ServerMembership(
     ForceLeaveCall forceLeave, ILogger logger, ILogger autopilotLogger, StateLevelGate? levels = null) : IServerMembership, IDisposable
 {
     private readonly SemaphoreSlim _turn = new(1, 1);
+
+    /// <summary>The IDs of failed servers that were removed from Raft, but stay in the pool until their sessions have ended.</summary>
+    private readonly HashSet<string> _withSessions = new(StringComparer.Ordinal);
+
     private readonly Channel<bool> _pruneRequests =
         Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
 
@@ -140,6 +144,7 @@ internal sealed class ServerMembership(
         try
         {
             Dictionary<string, KnownServer> known = pool.Read().ToDictionary(static s => s.Known.Id, static s => s.Known);
+            leaving.AddRange(TakeServersWithoutSessions(known).Select(ForceLeaveAsync));
             foreach (PruningStep step in PruningRules.Plan(Configuration, known, policy))
             {
                 if (await CarryOutAsync(step, policy, leaving) is { } error) return error;
@@ -172,6 +177,10 @@ internal sealed class ServerMembership(
     {
         switch (step.Action)
         {
+            case PruningAction.ForceLeave when step.Failed is { Status: NodeStatus.Failed } failed && pool.HasSessions(failed.Name):
+                AutopilotLog.RemovingFailed(autopilotLogger, failed.Id, failed.Name, failed.Address);
+                _withSessions.Add(step.Id);
+                return await TakeOutAsync(step.Id);
             case PruningAction.ForceLeave:
                 leaving.Add(ForceLeaveAsync(step.Failed!));
                 return null;
@@ -185,6 +194,15 @@ internal sealed class ServerMembership(
                 AutopilotLog.RetainedForQuorum(autopilotLogger, step.Id);
                 return null;
         }
+    }
+
+    private KnownServer[] TakeServersWithoutSessions(Dictionary<string, KnownServer> known)
+    {
+        _withSessions.RemoveWhere(
+            id => known.GetValueOrDefault(id)?.Status != NodeStatus.Failed || Configuration.Servers.Any(server => server.Id == id));
+        KnownServer[] due = [.. _withSessions.Select(id => known[id]).Where(server => !pool.HasSessions(server.Name))];
+        _withSessions.ExceptWith(due.Select(static server => server.Id));
+        return due;
     }
 
     private async Task ForceLeaveAsync(KnownServer server)

@@ -34,9 +34,13 @@ internal sealed class OlderServers
         return GetCreatorLevel(state) > 0 ? None : None.WithMembers([state.Level == 0 ? 0 : UnrecordedReleaseLevel]);
     }
 
-    /// <summary>Returns whether a version that does not support a level has created the state, or has been a member.</summary>
-    public static bool IsInherited(ClusterState state, int level) =>
-        GetCreatorLevel(state) < level || Read(state)._replacedAt.Keys.Any(supported => supported < level);
+    /// <summary>Returns whether a version that may not support a level has created the state, or has been a member.</summary>
+    public static bool IsInherited(ClusterState state, int level)
+    {
+        // Without a record of its creator, a state at level 0 may be Consul's. Only a release with state levels raises the level.
+        int creator = Math.Max(GetCreatorLevel(state), state.Level > 0 ? UnrecordedReleaseLevel : 0);
+        return creator < level || Read(state)._replacedAt.Keys.Any(supported => supported < level);
+    }
 
     /// <summary>Returns whether no leader has initialized the state. The leaders of all versions store at least one of these two.</summary>
     public static bool IsUninitialized(ClusterState state) =>

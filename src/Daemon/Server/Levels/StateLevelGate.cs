@@ -32,6 +32,9 @@ internal sealed class StateLevelGate(
 
     public int Level => store.Current.Level;
 
+    /// <summary>Whether this server has ignored an idempotency key as the leader, and the level is still too low for such keys.</summary>
+    public bool IgnoresKeys => Level < WriteId.Level && _reported.ContainsKey(WriteId.Feature.Name);
+
     public void Dispose() => _turn.Dispose();
 
     /// <summary>Decides at which level a write is applied. Changes nothing, and completes synchronously if the level suffices.</summary>

@@ -20,7 +20,7 @@ namespace Consul.Fast.Daemon.Server.Recovery;
 /// </summary>
 internal sealed class ServerSurvey(
     IServerContext server, AgentConfig config, LocalPool lan, RpcPool pool, TlsContext tls, ClusterIdentity cluster,
-    CertificateAuthority ca, Func<string> backupError)
+    CertificateAuthority ca, StateLevelGate levels, Func<string> backupError)
 {
     /// <summary>
     /// A server that does not reply within this timeout is treated as unreachable. It is short because a caller is waiting.
@@ -177,7 +177,8 @@ internal sealed class ServerSurvey(
             CaError = caHealth.Error ?? "",
             CaWarning = caHealth.Warning ?? "",
             BackupError = backupError(),
-            StateLevel = server.Store.Current.Level,
+            StateLevel = levels.Level,
+            IgnoresIdempotencyKeys = levels.IgnoresKeys,
         };
     }
 

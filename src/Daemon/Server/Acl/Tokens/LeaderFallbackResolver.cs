@@ -7,15 +7,16 @@ namespace Consul.Fast.Daemon.Server.Acl;
 
 /// <summary>
 /// Queries the leader for token secrets that this server does not know. A new token is acknowledged once a quorum has persisted it, and may
-/// be used immediately through any server, including one that has not applied it yet. Thread safe.
+/// be used immediately through any server, including one that has not applied it yet. Without the leader's reply, a
+/// secret is reported as unknown only if this server has seen its token deleted. Thread safe.
 /// </summary>
-/// <param name="isBehind">Returns whether another server is the leader, so that this server may be lagging.</param>
+/// <param name="getAuthority">Returns which server knows all tokens.</param>
 /// <param name="fetch">Reads a token from the leader. Supports cancellation.</param>
 internal sealed class LeaderFallbackResolver(
-    LocalTokenResolver stored, StateStore store, Func<bool> isBehind, Func<TokenGetRequest, ValueTask<RpcResult<TokenResponse>>> fetch,
-    string datacenter, TimeProvider time) : ITokenResolver
+    LocalTokenResolver stored, StateStore store, Func<TokenAuthority> getAuthority,
+    Func<TokenGetRequest, ValueTask<RpcResult<TokenResponse>>> fetch, string datacenter, TimeProvider time) : ITokenResolver
 {
-    /// <summary>Limits concurrent leader lookups for unknown tokens. Further requests are resolved from local state.</summary>
+    /// <summary>Limits concurrent leader lookups for unknown tokens. Further requests do without the leader.</summary>
     private const int LookupsMax = 64;
 
     /// <summary>The timeout for the leader's reply, and again for the token to be replicated to this server.</summary>
@@ -28,26 +29,34 @@ internal sealed class LeaderFallbackResolver(
     public ValueTask<ResolvedToken> ResolveAsync(string secret)
     {
         ResolvedToken found = stored.Resolve(secret);
-        return found.IsUnknown && isBehind() ? new(QueryAsync(secret)) : new(found);
+        if (!found.IsUnknown) return new(found);
+        TokenAuthority authority = getAuthority();
+        return authority == TokenAuthority.Local ? new(stored.Resolve(secret)) : new(QueryAsync(secret, authority));
     }
 
-    private async Task<ResolvedToken> QueryAsync(string secret)
+    private async Task<ResolvedToken> QueryAsync(string secret, TokenAuthority authority)
     {
         // A stored token has expired or has just arrived, so the leader has nothing to add.
         if (store.Current.AclTokenBySecret(secret, null).Value is not null) return stored.Resolve(secret);
+        bool? exists = null;
         try
         {
-            if (Interlocked.Increment(ref _lookupsInFlight) <= LookupsMax && await IsKnownAsync(secret)) await ArriveAsync(secret);
+            if (Interlocked.Increment(ref _lookupsInFlight) <= LookupsMax && authority == TokenAuthority.Leader)
+                exists = await IsKnownAsync(secret);
+            if (exists == true) await ArriveAsync(secret);
         }
         finally
         {
             Interlocked.Decrement(ref _lookupsInFlight);
         }
 
-        return stored.Resolve(secret);
+        ResolvedToken found = stored.Resolve(secret);
+        bool isAbsent = exists is { } known ? !known : stored.HasResolved(secret);
+        return found.IsUnknown && !isAbsent ? ResolvedToken.Unverified : found;
     }
 
-    private async Task<bool> IsKnownAsync(string secret)
+    /// <returns>Null if the leader has not replied.</returns>
+    private async Task<bool?> IsKnownAsync(string secret)
     {
         using var limit = new CancellationTokenSource(s_timeout, time);
         RpcResult<TokenResponse> result = await fetch(new TokenGetRequest
@@ -58,8 +67,9 @@ internal sealed class LeaderFallbackResolver(
             Token = secret,
             Cancellation = limit.Token,
         });
+        if (result.Error is { } error) return RpcErrors.IsAclDenied(error) ? false : null;
         // A token that only another datacenter knows will not be replicated here.
-        return result.Error is null && result.Value.Token is not null && result.Value.SourceDatacenter == datacenter;
+        return result.Value.Token is not null && result.Value.SourceDatacenter == datacenter;
     }
 
     private async Task ArriveAsync(string secret)
@@ -69,4 +79,13 @@ internal sealed class LeaderFallbackResolver(
         if (state.AclTokenBySecret(secret, watches).Value is null)
             await store.Watches.WaitAsync(watches, state.Version, s_timeout, CancellationToken.None);
     }
+}
+
+/// <summary>The server that has applied every committed token.</summary>
+internal enum TokenAuthority
+{
+    /// <summary>There is no leader, or this server is still establishing leadership.</summary>
+    None,
+    Local,
+    Leader,
 }

@@ -30,6 +30,9 @@ internal sealed class LocalTokenResolver(AgentConfig config, StateStore store, F
     private readonly bool _reportsBootstrap = config.ApiVersion.ReportsMissingAclBootstrap
         && (config.Node.PrimaryDatacenter.Length == 0 || config.Node.PrimaryDatacenter == config.Node.Datacenter);
 
+    /// <summary>The secrets in use, also those whose tokens have since been deleted. Pruned when it grows large.</summary>
+    private readonly ConcurrentDictionary<string, bool> _resolved = new(StringComparer.Ordinal);
+
     private volatile Known _known = new(default);
 
     public bool IsEnabled => true;
@@ -53,9 +56,18 @@ internal sealed class LocalTokenResolver(AgentConfig config, StateStore store, F
             if (found.Token is null) return found;
             if (known.Tokens.Count >= CachedMax) known.Tokens.Clear();
             known.Tokens[secret] = found;
+            if (_resolved.TryAdd(secret, true) && _resolved.Count > 4 * CachedMax) ForgetUnused(known);
         }
 
         return found.IsExpired(time) ? ResolvedToken.NotFound : found;
+    }
+
+    /// <summary>Returns whether a secret has recently had a token on this server.</summary>
+    public bool HasResolved(string secret) => _resolved.ContainsKey(secret);
+
+    private void ForgetUnused(Known known)
+    {
+        foreach (string secret in _resolved.Keys.Where(secret => !known.Tokens.ContainsKey(secret))) _resolved.TryRemove(secret, out _);
     }
 
     private ResolvedToken Find(ClusterState state, string secret)

@@ -23,13 +23,21 @@ internal static class ServerTokenResolvers
     };
 
     /// <param name="routes">Sends RPCs to the leader and the primary datacenter. Deferred, because the routes need the resolver.</param>
-    public static ITokenResolver Create(ServerDependencies agent, ServerRaft raft, PrimaryRouting routing, Deferred<ServerRoutes> routes)
+    public static ITokenResolver Create(
+        ServerDependencies agent, ServerRaft raft, ServerReadiness readiness, PrimaryRouting routing, Deferred<ServerRoutes> routes)
     {
         if (!routing.IsEnabled) return OpenAccess.Instance;
         ILogger logger = agent.Loggers.CreateLogger("agent.server.acl");
         return new StartupTokenResolver(
-            CreateCaughtUp(agent, raft, routing, routes, logger), raft.Store, raft.Storage.Log, () => raft.Node.Status, CreateScratch,
-            agent.MasterToken, logger);
+            CreateCaughtUp(agent, raft, GetAuthority, routing, routes, logger), raft.Store, raft.Storage.Log, () => raft.Node.Status,
+            CreateScratch, agent.MasterToken, logger);
+
+        TokenAuthority GetAuthority() => raft.Node.Status switch
+        {
+            { Role: RaftRole.Leader } => readiness.IsEstablished ? TokenAuthority.Local : TokenAuthority.None,
+            { LeaderAddress.Length: > 0 } => TokenAuthority.Leader,
+            _ => TokenAuthority.None,
+        };
 
         (StateStore, LocalTokenResolver) CreateScratch()
         {
@@ -40,12 +48,12 @@ internal static class ServerTokenResolvers
 
     /// <summary>Creates the resolver for a server that has applied its log.</summary>
     private static ITokenResolver CreateCaughtUp(
-        ServerDependencies agent, ServerRaft raft, PrimaryRouting routing, Deferred<ServerRoutes> routes, ILogger logger)
+        ServerDependencies agent, ServerRaft raft, Func<TokenAuthority> getAuthority, PrimaryRouting routing, Deferred<ServerRoutes> routes,
+        ILogger logger)
     {
         AgentConfig config = agent.Config;
         var stored = new LeaderFallbackResolver(
-            new LocalTokenResolver(config, raft.Store, agent.MasterToken, agent.Time, logger), raft.Store,
-            () => raft.Node.Status is { Role: not RaftRole.Leader, LeaderAddress.Length: > 0 },
+            new LocalTokenResolver(config, raft.Store, agent.MasterToken, agent.Time, logger), raft.Store, getAuthority,
             request => routes.Value.Others.CallAsync(AclTokenMethods.Read, request), config.Node.Datacenter, agent.Time);
         if (routing.IsPrimary) return stored;
         var primary = new ServerTokenSource(() => routes.Value.Own, config.Node.Datacenter, routing.Primary);

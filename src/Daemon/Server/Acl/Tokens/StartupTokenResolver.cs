@@ -19,15 +19,13 @@ internal sealed class StartupTokenResolver(
     ITokenResolver inner, StateStore store, ILogStore log, Func<RaftStatus> raft, Func<(StateStore, LocalTokenResolver)> createScratch,
     Func<string> master, ILogger logger) : ITokenResolver
 {
-    private static readonly ResolvedToken s_unavailable = ResolvedToken.Fail(RpcErrors.NoLeader);
-
     private readonly Lock _gate = new();
     private readonly ulong _logEndAtStart = log.LastIndex;
     private Task<Replayed?>? _replay;
     private volatile bool _hasCaughtUp;
 
-    /// <summary>Whether the log may lack tokens that were committed before the restart.</summary>
-    private volatile bool _mayLackTokens = log.LastIndex > 0;
+    /// <summary>Whether the log may lack tokens that were committed before this server started.</summary>
+    private volatile bool _mayLackTokens = true;
 
     public bool IsEnabled => true;
 
@@ -58,7 +56,7 @@ internal sealed class StartupTokenResolver(
         // A token that was already stored is unknown because it has expired.
         bool wasStored = Contains(store.Current, secret);
         ResolvedToken found = await inner.ResolveAsync(secret);
-        return found.IsUnknown && !wasStored ? s_unavailable : found;
+        return found.IsUnknown && !wasStored ? ResolvedToken.Unverified : found;
     }
 
     private async ValueTask<ResolvedToken> ResolveFromLogAsync(string secret)
@@ -66,7 +64,7 @@ internal sealed class StartupTokenResolver(
         // Raft publishes its first status after it has loaded the snapshot.
         Replayed? replayed = raft().LastLogIndex == 0 ? null : await StartReplay();
         if (HasCaughtUp()) return await ResolveFromStateAsync(secret);
-        if (replayed is null) return s_unavailable;
+        if (replayed is null) return ResolvedToken.Unverified;
         if (Contains(replayed.State, secret)) return replayed.Tokens.Resolve(secret);
         // The log deletes the token, or the token is known only to the leader or to the primary datacenter.
         return Contains(store.Current, secret) ? ResolvedToken.NotFound : await ResolveFromStateAsync(secret);
