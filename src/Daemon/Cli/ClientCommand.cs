@@ -23,6 +23,8 @@ internal abstract class ClientCommand : FlagCommand
         }
 
         client!.Warned = warning => context.Error.WriteLine($"Warning: {warning}");
+        string fallback = client.Token.Length > 0 ? "-token or CONSUL_HTTP_TOKEN" : "the agent's default token, or the anonymous token";
+        if (client.HasEmptyTokenFile) client.Warned($"the token file {client.Settings.TokenFile} is empty; using {fallback}");
         return client;
     }
 

@@ -81,10 +81,8 @@ public sealed partial class InitTests : IDisposable
         Assert.Empty(Directory.GetFileSystemEntries(Path.Combine(_folder, "cluster/hosts/s2"), "bootstrap*"));
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Complete_set_of_added_servers_joins_a_running_cluster_or_takes_the_snapshot_of_a_lost_one(bool isLost)
+    [Fact]
+    public async Task Added_servers_only_join_and_doctor_leads_to_a_rebuild_while_they_cannot()
     {
         await RunAsync("init", Flag("server", "s1"));
         _admin = await LoadEnvironmentAsync();
@@ -92,27 +90,37 @@ public sealed partial class InitTests : IDisposable
         await WaitForNodesAsync(1);
         await RunAsync("init", "add", Flag("server", "s2"), Flag("server", "s3"), Flag("server", "s4"));
         await RunAsync("kv", "put", "color", "blue");
-        if (isLost)
-        {
-            await RunAsync("snapshot", "save", "backup.snap");
-            _agents["s1"].Kill();
-            await _agents["s1"].WaitForExitAsync();
-        }
+        Assert.Empty(Directory.GetFiles(Path.Combine(_folder, "cluster/hosts"), "bootstrap*", SearchOption.AllDirectories));
+        _agents["s1"].Kill();
+        await _agents["s1"].WaitForExitAsync();
 
         foreach (string host in (string[])["s2", "s3", "s4"]) StartInPlace(host);
         _admin["CONSUL_HTTP_ADDR"] = $"https://{_addresses["s2"]}:8501";
-        if (isLost)
-        {
-            await RunAsync("doctor", "-wait", "-only=cluster");
-            Assert.DoesNotContain("token of", await RunAsync("acl", "token", "list"));
-            await RunAsync("snapshot", "restore", "backup.snap");
-        }
-        else
-        {
-            await WaitForNodesAsync(4);
-        }
+        await Until.True(
+            async () => (await CommandResult.Create(["doctor", "-only=cluster"], _admin)).Out.Contains("init rebuild", StringComparison.Ordinal),
+            "the advice to rebuild", s_deadline);
 
+        _agents.Remove("s1", out Process? stopped);
+        stopped!.Dispose();
+        StartInPlace("s1");
+        await WaitForNodesAsync(4);
         Assert.Equal("blue\n", await RunAsync("kv", "get", "color"));
+    }
+
+    [Fact]
+    public async Task Replacement_of_a_failed_server_lowers_a_min_quorum_that_would_keep_it()
+    {
+        await RunAsync("init", Flag("server", "s1"), Flag("server", "s2"), Flag("server", "s3"));
+        _admin = await LoadEnvironmentAsync();
+        foreach (string host in (string[])["s1", "s2", "s3"]) StartInPlace(host);
+        await RunAsync("doctor", "-wait", "-only=cluster");
+        // An earlier addition has left this value, and its fourth server has since left.
+        await RunAsync("operator", "autopilot", "set-config", "-min-quorum=4");
+        _agents["s3"].Kill();
+        await Until.True(async () => (await RunAsync("members")).Contains("failed", StringComparison.Ordinal), "the failure", s_deadline);
+        await Until.True(async () => (await CommandResult.Create(["kv", "put", "k"], _admin)).Exit == 0, "a leader", s_deadline);
+
+        Assert.Contains("Set min_quorum of dc1 to 3", await RunAsync("init", "add", Flag("server", "s4")));
     }
 
     [Fact]

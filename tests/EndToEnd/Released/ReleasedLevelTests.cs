@@ -30,11 +30,22 @@ public sealed class ReleasedLevelTests
         await Until.True(() => agent.Output.Contains("transparent proxies have no virtual IPs yet"), "the sidecar is registered");
         await Until.True(() => agent.Output.Contains("localities need state level 1"), "the node is registered");
         Assert.Equal("true", (await data.PutAsync(agent, "/v1/kv/keyed", "1", key: "first")).Text);
+        Assert.Contains("applications send an Idempotency-Key", (await agent.Run("doctor", "-only=versions", $"-token={data.Token}")).Out);
         Assert.Contains("an hour after an older server", (await data.PutAsync(agent, "/v1/kv/a?ttl=1m")).Expect(400).Text, StringComparison.Ordinal);
         Assert.StartsWith("2", await File.ReadAllTextAsync(data.GetPath("data/raft/version")), StringComparison.Ordinal);
 
         Assert.Equal(0, (await agent.Run("operator", "raft", "raise-level", $"-token={data.Token}", "2")).Exit);
         (await data.PutAsync(agent, "/v1/kv/a?ttl=1m")).Expect(200);
+    }
+
+    [Fact]
+    public async Task Idempotency_key_raises_level_1_only_as_far_as_the_earlier_release_supports()
+    {
+        var data = new ReleasedData(ReleasedData.Level1);
+        using Agent agent = await data.StartAsync("data");
+        for (int attempt = 0; attempt < 2; attempt++)
+            Assert.Equal("true", (await data.PutAsync(agent, "/v1/kv/order?cas=0", "paid", key: "order")).Text);
+        Assert.Equal(2, (await data.GetAsync(agent, "/v1/operator/raft/configuration")).Json.GetProperty("StateLevel").GetInt32());
     }
 
     [Fact]

@@ -52,6 +52,9 @@ internal sealed class ConsulClient : IDisposable
     /// <summary>The ACL token, from whichever flag, variable or file takes precedence.</summary>
     public string Token => _token;
 
+    /// <summary>Whether the settings name a token file that holds no token.</summary>
+    public bool HasEmptyTokenFile { get; private init; }
+
     public bool UsesTls => _address.Scheme == "https";
 
     /// <summary>Creates a client without connecting. Returns false and an error message if the settings are invalid.</summary>
@@ -66,7 +69,7 @@ internal sealed class ConsulClient : IDisposable
 
         if (!ClientTls.TryLoad(settings, out ClientTls tls, out error)
             || !AgentAddress.TryRead(settings, out AgentAddress address, out error)
-            || !TryReadToken(settings, out string token, out error))
+            || !TryReadToken(settings, out string token, out bool isFileEmpty, out error))
         {
             return false;
         }
@@ -90,7 +93,8 @@ internal sealed class ConsulClient : IDisposable
                 return ownHandshake ? await tls.HandshakeAsync(stream, cancellation) : stream;
             },
         };
-        client = new ConsulClient(settings, handler, ownHandshake ? address with { InnerScheme = "http" } : address, tls, token);
+        if (ownHandshake) address = address with { InnerScheme = "http" };
+        client = new ConsulClient(settings, handler, address, tls, token) { HasEmptyTokenFile = isFileEmpty };
         return true;
     }
 
@@ -253,17 +257,17 @@ internal sealed class ConsulClient : IDisposable
         (_, _, { } cause) => cause.Message,
     };
 
-    private static bool TryReadToken(ClientSettings settings, out string token, out string error)
+    private static bool TryReadToken(ClientSettings settings, out string token, out bool isFileEmpty, out string error)
     {
-        token = settings.Token;
-        error = "";
+        (token, isFileEmpty, error) = (settings.Token, false, "");
         string source = "the ACL token";
         if (settings.TokenFile.Length > 0)
         {
             try
             {
                 string content = TextFile.Read(settings.TokenFile).Trim();
-                if (content.Length > 0) (token, source) = (content, $"the token in {settings.TokenFile}");
+                isFileEmpty = content.Length == 0;
+                if (!isFileEmpty) (token, source) = (content, $"the token in {settings.TokenFile}");
             }
             catch (Exception ex) when (GoErrors.IsFileError(ex))
             {

@@ -33,7 +33,9 @@ internal sealed class DoctorChecks(DoctorClient client, Diagnosis diagnosis, Rem
         if (!self.TryRead(static root => new AgentInfo(root), out AgentInfo? agent, out string error))
             diagnosis.MarkUnknown(s_needAgent, error, "agent:read");
         await _certificates.RunAsync(agent);
-        if (!new MembershipDiagnosis(diagnosis, remedies).Run(leader, agent, client.IsLocalDatacenter))
+        var membership = new MembershipDiagnosis(diagnosis, remedies);
+        if (diagnosis.IsSelected(Areas.Membership)) membership.CheckNodeIds((await client.ListLanAsync()).Members);
+        if (!membership.Run(leader, agent, client.IsLocalDatacenter))
         {
             MarkUnreachable("the agent cannot reach a server");
         }

@@ -36,6 +36,7 @@ internal sealed class LeaderDiagnosis(DoctorClient client, Diagnosis diagnosis, 
             : joined.Length < expected ? $"{joined.Length} of {expected} servers have joined ({NameList.Format(joined)}). {Start}"
             : $"{joined.Length} of {expected} servers have joined. Check that they agree on bootstrap_expect, that their RPC port "
                 + "(8300 by default) is reachable, and that their TLS settings match";
+        if (expected == 0) cause += $". If the servers have lost their data, prepare them with \"{remedies.FormatLocal("init rebuild")}\"";
         diagnosis.AddCritical(Areas.Quorum, $"the cluster is not bootstrapped yet: {cause}", Remedies.ShowLog);
     }
 

@@ -6,6 +6,8 @@ namespace Consul.Fast.Daemon.Cli.Doctor;
 /// <summary>Checks whether the agent has joined the cluster and can reach a server, and explains why not.</summary>
 internal sealed class MembershipDiagnosis(Diagnosis diagnosis, Remedies remedies)
 {
+    private const string RenewNodeId = "stop the agent, delete node-id in its data directory or change node_id, and start it again";
+
     /// <param name="leader">The response to <c>/v1/status/leader</c>, which needs no token and which a client forwards to a server.</param>
     /// <param name="agent">Null if the token may not read the agent.</param>
     /// <returns>Whether the agent can reach a server.</returns>
@@ -46,6 +48,17 @@ internal sealed class MembershipDiagnosis(Diagnosis diagnosis, Remedies remedies
         }
 
         return true;
+    }
+
+    /// <summary>Reports the live members that share a node ID. A Consul agent, or an earlier version, may have admitted them.</summary>
+    public void CheckNodeIds(IEnumerable<GossipMember> members)
+    {
+        foreach (IGrouping<string, GossipMember> same in members.Where(static each => each.IsAlive).GroupBy(static each => each.Id))
+        {
+            if (same.Count() == 1) continue;
+            string names = NameList.Format([.. same.Select(static each => each.Name)]);
+            diagnosis.AddWarning(Areas.Membership, $"{names} have the same node ID, {same.Key}. On each cloned host, {RenewNodeId}");
+        }
     }
 
     private static bool HasNoServers(string error) => error.Contains(RpcErrors.NoServers, StringComparison.Ordinal);
@@ -95,6 +108,7 @@ internal sealed class MembershipDiagnosis(Diagnosis diagnosis, Remedies remedies
         : IsKeyMissing(error) ? $"the cluster encrypts gossip, but the agent has no key ({error}). Set encrypt to the cluster's key"
         : IsPeerUnencrypted(error) ? $"the agent encrypts gossip, but the join address does not, or is not a gossip port ({error}). "
             + DescribeKeyChange("Correct the port in retry_join, or remove encrypt")
+        : IsIdInUse(error) ? $"another agent has its node ID ({error}). If this host is a clone, {RenewNodeId}"
         : IsWrongDatacenter(error) ? $"the join address belongs to another datacenter ({error}). Correct datacenter or retry_join"
         : $"{error}. Check the addresses in retry_join, that the servers are running, and that their gossip port is reachable";
 
@@ -103,8 +117,10 @@ internal sealed class MembershipDiagnosis(Diagnosis diagnosis, Remedies remedies
         $"{change}, and restart the agent. If the error remains, delete serf/*.keyring in its data directory and restart it again";
 
     private static bool IsRejected(string error) =>
-        IsWrongKey(error) || IsKeyMissing(error) || IsPeerUnencrypted(error) || IsWrongDatacenter(error)
+        IsWrongKey(error) || IsKeyMissing(error) || IsPeerUnencrypted(error) || IsWrongDatacenter(error) || IsIdInUse(error)
         || error.Contains("part of wrong cluster", StringComparison.Ordinal);
+
+    private static bool IsIdInUse(string error) => error.Contains("has conflicting node ID", StringComparison.Ordinal);
 
     private static bool IsWrongKey(string error) => error.Contains("No installed keys could decrypt", StringComparison.Ordinal);
 

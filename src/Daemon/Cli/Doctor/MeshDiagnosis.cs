@@ -7,10 +7,11 @@ using Consul.Fast.Daemon.Envoy.Validation;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Storage.ConfigEntries;
+using Consul.Fast.Storage.ConfigEntries.Core;
 
 namespace Consul.Fast.Daemon.Cli.Doctor;
 
-/// <summary>Finds the config entries with ineffective settings or values that Envoy rejects, among those that the token can read.</summary>
+/// <summary>Finds the config entries with ineffective, risky or invalid settings, among those that the token can read.</summary>
 internal sealed class MeshDiagnosis(DoctorClient client, Diagnosis diagnosis, Remedies remedies)
 {
     public async Task RunAsync()
@@ -43,6 +44,12 @@ internal sealed class MeshDiagnosis(DoctorClient client, Diagnosis diagnosis, Re
         string? inactive = ConfigEntryLevels.IsNewerKind(kind) ? InactiveSettings.DescribeKind(kind, name)
             : decoded is null ? null : InactiveSettings.Describe(decoded);
         if (inactive is not null) yield return new Finding(Areas.Settings, Severity.Advisory, inactive, remedy);
+        if (ProxySettingsRules.IsPermissive(decoded))
+        {
+            string risk = $"{kind} {name} sets MutualTLSMode to permissive, so transparent proxies accept plaintext without intentions";
+            yield return new Finding(Areas.Settings, Severity.Advisory, risk, remedy);
+        }
+
         if (EnvoyEntryRules.FindProblems(decoded).FirstOrDefault() is not { } problem) yield break;
         string effect = kind switch
         {

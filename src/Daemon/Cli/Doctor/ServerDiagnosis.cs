@@ -61,7 +61,7 @@ internal sealed class ServerDiagnosis(DoctorClient client, Diagnosis diagnosis, 
         if (servers.Any(static each => TlsErrors.IsTls(each.Error))) diagnosis.MarkImplicated(Areas.Certificates);
         foreach (SurveyedServer server in reporting) Check(server);
         Compare(reporting, isComplete: reporting.Length == servers.Length);
-        StateLevelDiagnosis.Check(servers, diagnosis);
+        StateLevelDiagnosis.Check(servers, diagnosis, remedies);
         // Only a leader replicates, and the request would wait for one.
         HasLeader = reporting.Any(static each => each.Leader == each.Address);
         if (HasLeader) await new KvReplicationDiagnosis(client, diagnosis, remedies).RunAsync();

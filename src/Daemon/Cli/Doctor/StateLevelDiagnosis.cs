@@ -1,3 +1,4 @@
+using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cli.Doctor;
@@ -5,8 +6,17 @@ namespace Consul.Fast.Daemon.Cli.Doctor;
 /// <summary>Reports the cluster's state level, and the servers that hold it back or are kept out by it.</summary>
 internal static class StateLevelDiagnosis
 {
-    public static void Check(SurveyedServer[] servers, Diagnosis diagnosis)
+    public static void Check(SurveyedServer[] servers, Diagnosis diagnosis, Remedies remedies)
     {
+        if (servers.Any(static each => each.IgnoresIdempotencyKeys))
+        {
+            diagnosis.AddWarning(
+                Areas.Versions,
+                $"applications send an Idempotency-Key, which is ignored below state level {WriteId.Level}, so a retry can be applied "
+                + "twice. Raise the level once no server has to return to Consul or to a release below that level",
+                remedies.FormatForDatacenter("operator raft raise-level", $"{WriteId.Level}"));
+        }
+
         // Only a server with a state level reports the levels of the others.
         SurveyedServer[] known = [.. servers.Where(static each => each.MaxStateLevel is not null)];
         if (known.Length == 0) return;

@@ -37,6 +37,8 @@ internal sealed class SurveyedServer(JsonElement item)
 
     public int StateLevel { get; } = (int)item.Field("Report").Number("StateLevel");
 
+    public bool IgnoresIdempotencyKeys { get; } = item.Field("Report").Flag("IgnoresIdempotencyKeys");
+
     public TimeSpan ClockAhead { get; } = TimeSpan.FromTicks((long)item.Field("ClockAhead").Real() / TimeSpan.NanosecondsPerTick);
 
     public string Version { get; } = item.Field("Report").Text("Version");

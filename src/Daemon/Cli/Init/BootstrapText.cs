@@ -1,12 +1,11 @@
 using Consul.Fast.Daemon.Config.Sources;
-using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cli.Init;
 
 /// <summary>
 /// Formats <c>bootstrap.hcl</c>, the only file that lets empty servers form a cluster. An empty server cannot tell a lost cluster from an
-/// unreachable one, so this file is written only for a new or rebuilt datacenter, and for a complete set of replacements.
+/// unreachable one, so this file is written only for a new or rebuilt datacenter.
 /// </summary>
 internal static class BootstrapText
 {
@@ -28,21 +27,6 @@ internal static class BootstrapText
             dns = {
         {{string.Join('\n', hosts.Select(static host => $"      \"{host.Name}\" = \"{host.DnsToken}\""))}}
             }
-          }
-        }
-
-        """;
-
-    /// <summary>
-    /// Formats the file of servers that replace all others. It creates no host's tokens, so a cluster that these servers form by accident
-    /// denies every request without the management token.
-    /// </summary>
-    public static string FormatReplacements(string managementToken, int voters) => FormatNew(voters, level: 0) + $$"""
-
-        # If these servers find no running cluster, their first leader creates this token, for restoring a snapshot.
-        acl {
-          tokens {
-            initial_management = {{GoText.Quote(managementToken)}}
           }
         }
 

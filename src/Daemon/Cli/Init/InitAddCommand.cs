@@ -8,9 +8,6 @@ namespace Consul.Fast.Daemon.Cli.Init;
 /// <summary><c>consul-fast init add</c>: creates the files and tokens of further hosts for a cluster that <c>init</c> created.</summary>
 internal sealed class InitAddCommand : HostFilesCommand
 {
-    /// <summary>The number of new voters that could take over from all existing ones, and tolerate a failure.</summary>
-    private const int ReplacementSetMin = 3;
-
     private readonly Flag<string> _address;
     private readonly Flag<string> _datacenter;
 
@@ -29,10 +26,9 @@ internal sealed class InitAddCommand : HostFilesCommand
           reads its gossip key and servers, and creates the hosts' tokens. It uses the
           CA and the management token in DIR/admin, and keeps DIR up to date.
 
-          Autopilot's min_quorum rises unless a new server replaces a failed one. One or
-          two new servers only join. Three or more in the primary datacenter also get a
-          bootstrap.hcl with the management token: if they find no running cluster, they
-          form an empty one, into which a snapshot can be restored.
+          Autopilot's min_quorum rises with the number of servers, but never keeps a
+          failed server that a new one replaces. New servers only join the cluster. If all
+          servers have lost their data, use "consul-fast init rebuild".
 
               $ consul-fast init add -client app2=10.0.0.5
               $ consul-fast init add -server s4=10.0.0.6 -server s5=10.0.0.7
@@ -56,29 +52,33 @@ internal sealed class InitAddCommand : HostFilesCommand
             UsesNewestApi = cluster.UsesNewestApi,
         };
         int added = hosts.Count(static host => host.IsVoter);
-        bool isReplacementSet = added >= ReplacementSetMin && datacenter.Name == description.Primary.Name;
         // Tokens need only the primary datacenter's leader. A datacenter that is still forming must keep its bootstrap settings.
-        if (added > 0) await cluster.ReadPeersAsync();
+        RaftPeer[] peers = added > 0 ? await cluster.ReadPeersAsync() : [];
         var files = new NewFiles();
         foreach (NewHost host in hosts) directory.AddHostFiles(files, host, config, ca, Days);
-        if (isReplacementSet) directory.AddBootstrapFiles(files, hosts, BootstrapText.FormatReplacements(cluster.ManagementToken, added));
         await CreateTokensAndFilesAsync(cluster, config, hosts, files, context.Error);
 
         context.Out.WriteLine($"Created the files and ACL tokens for datacenter {datacenter.Name}:");
         PrintHosts(directory, hosts, context.Out);
-        if (isReplacementSet)
-        {
-            context.Out.WriteLine($"The new servers' {HostDirectory.BootstrapFile} holds the management token, and lets them form an empty "
-                + "cluster if they find no running one. Delete it to make them only join; \"init sync\" deletes it from the directories.");
-        }
-
         WarnAboutConflicts(hosts, existing, ca, context.Error);
         var update = new DirectoryUpdate(directory, context);
         update.Save(config.Cluster, existing, config.GossipKey);
         if (added == 0) return;
         update.DeleteBootstrapSettings(existing, datacenter.Name);
         int voters = CountVoters(datacenter, cluster.Members, hosts);
-        await cluster.UpdateMinQuorumAsync(current => Math.Max(current, voters), context.Out);
+        int limit = LimitMinQuorum(peers, cluster.Members, added);
+        await cluster.UpdateMinQuorumAsync(current => Math.Min(Math.Max(current, voters), limit), context.Out);
+    }
+
+    /// <summary>
+    /// Returns the highest <c>min_quorum</c> at which autopilot removes the failed voters that the new ones replace. The current value may
+    /// still count a server that has left.
+    /// </summary>
+    private static int LimitMinQuorum(RaftPeer[] peers, IEnumerable<ClusterMember> members, int added)
+    {
+        RaftPeer[] voters = [.. peers.Where(static peer => peer.IsVoter)];
+        int failed = voters.Count(voter => !members.Any(member => member.Id == voter.Id && member.IsAlive));
+        return failed == 0 ? int.MaxValue : voters.Length + added - Math.Min(failed, added);
     }
 
     /// <summary>Counts the voters without the failed ones, so that autopilot removes those once their replacements are promoted.</summary>

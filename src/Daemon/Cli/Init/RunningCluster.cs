@@ -16,8 +16,6 @@ internal sealed class RunningCluster(ConsulClient client, string datacenter, Clu
 
     public ClientSettings Settings => client.Settings;
 
-    public string ManagementToken => client.Token;
-
     /// <summary>The members of the LAN pool when the connection was made.</summary>
     public IReadOnlyList<ClusterMember> Members => members;
 

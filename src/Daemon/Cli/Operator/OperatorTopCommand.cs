@@ -50,13 +50,14 @@ internal sealed class OperatorTopCommand : OperatorCommand
         Reply reply = await client.GetAsync("/v1/agent/top", query, context.Cancellation);
         bool json = _format.Value == "json";
         int limit = (int)_limit.Value;
-        if (!reply.TryRead(root => json ? CliJson.Text(root.WriteTo) : Describe(root, limit), out string? text, out string error))
+        string Format(JsonElement root) => json ? CliJson.Text(root.WriteTo) : Describe(root, limit, context.IsOutputTerminal);
+        if (!reply.TryRead(Format, out string? text, out string error))
             return context.Fail($"Error counting requests: {error}");
         context.Out.WriteLine(text);
         return ExitCode.Success;
     }
 
-    private static string Describe(JsonElement root, int limit)
+    private static string Describe(JsonElement root, int limit, bool isTerminal)
     {
         double seconds = root.Field("Seconds").Real();
         var text = new StringBuilder($"{root.Number("Requests")} requests in {seconds.ToString(CultureInfo.InvariantCulture)} seconds");
@@ -68,7 +69,7 @@ internal sealed class OperatorTopCommand : OperatorCommand
                 double requests = item.Number("Requests");
                 return new[]
                 {
-                    TokenLabel.Format(item, "Name"),
+                    TokenLabel.Format(item, "Name", isTerminal),
                     (requests / seconds).ToString("0.0", CultureInfo.InvariantCulture),
                     (item.Field("Milliseconds").Real() / requests).ToString("0.00' ms'", CultureInfo.InvariantCulture),
                 };
@@ -76,16 +77,16 @@ internal sealed class OperatorTopCommand : OperatorCommand
             if (rows.Count > 1) text.Append("\n\n").Append(TextTable.Columns(rows));
         }
 
-        string[][] backlogs = [.. root.Items("Backlogs").Take(limit).Select(DescribeBacklog)];
+        string[][] backlogs = [.. root.Items("Backlogs").Take(limit).Select(backlog => DescribeBacklog(backlog, isTerminal))];
         string[] header = ["Queued Client", "Token", "Queued", "Delay", "Rejected", "State"];
         if (backlogs.Length > 0) text.Append("\n\n").Append(TextTable.Columns([header, .. backlogs]));
         return text.ToString();
     }
 
-    private static string[] DescribeBacklog(JsonElement backlog) =>
+    private static string[] DescribeBacklog(JsonElement backlog, bool isTerminal) =>
     [
         backlog.Text("Client"),
-        TokenLabel.Format(backlog, "Token"),
+        TokenLabel.Format(backlog, "Token", isTerminal),
         backlog.Number("Queued").ToString(CultureInfo.InvariantCulture),
         backlog.Field("Milliseconds").Real().ToString("0' ms'", CultureInfo.InvariantCulture),
         backlog.Number("Rejected").ToString(CultureInfo.InvariantCulture),

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Consul.Fast.Daemon.Config.Sources;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.ConfigEntries;
 
 namespace Consul.Fast.Daemon.Config.Entries;
@@ -12,7 +13,9 @@ internal static class EntryDecoder
         ReadOnlyMemory<byte> content, EntryAuthor author, [NotNullWhen(true)] out IConfigEntry? entry, out string error)
     {
         entry = null;
-        return FileSource.TryParseRaw(content, out ConfigObject? written, out error) && TryDecode(written, author, out entry, out error);
+        if (!FileSource.TryParseRaw(content, out ConfigObject? written, out error)) return false;
+        error = FindSecondEntry(written, "Kind") ?? FindSecondEntry(written, "Name") ?? "";
+        return error.Length == 0 && TryDecode(written, author, out entry, out error);
     }
 
     /// <param name="written">The parsed input, with the keys as written.</param>
@@ -34,4 +37,10 @@ internal static class EntryDecoder
         entry = found;
         return true;
     }
+
+    /// <summary>Two entries in one HCL file parse as one, in which the later values replace the earlier ones.</summary>
+    private static string? FindSecondEntry(ConfigObject written, string key) => written.Replaced.Concat(written.Pairs)
+        .Where(pair => pair.Key.Equals(key, StringComparison.OrdinalIgnoreCase)).Select(static pair => pair.Value).OfType<string>()
+        .Distinct().ToArray() is [string first, string second, ..]
+        ? $"{key} is both {GoText.Quote(first)} and {GoText.Quote(second)}; put each config entry into a file of its own" : null;
 }

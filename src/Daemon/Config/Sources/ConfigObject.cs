@@ -10,8 +10,12 @@ internal sealed class ConfigObject
 {
     private readonly List<KeyValuePair<string, object?>> _pairs = [];
     private readonly Dictionary<string, int> _positions = new(StringComparer.Ordinal);
+    private List<KeyValuePair<string, object?>>? _replaced;
 
     public IReadOnlyList<KeyValuePair<string, object?>> Pairs => _pairs;
+
+    /// <summary>The pairs that a later value of the same key has replaced.</summary>
+    public IReadOnlyList<KeyValuePair<string, object?>> Replaced => _replaced ?? [];
 
     public object? this[string key]
     {
@@ -20,6 +24,7 @@ internal sealed class ConfigObject
         {
             if (_positions.TryGetValue(key, out int position))
             {
+                (_replaced ??= []).Add(_pairs[position]);
                 _pairs[position] = new(key, value);
                 return;
             }

@@ -84,7 +84,7 @@ internal sealed class StreamEndpoint(EventStreams streams, RpcServices services,
         if (exchange.RequestHeaders[LastEventId].ToString() is { Length: > 0 } id)
             return StreamPosition.TryParse(id, out position) || Reject(exchange, $"Invalid {LastEventId} header: not the ID of an event");
         position = new StreamPosition(index, "");
-        return exchange.Query.Get("view") is not { Length: > 0 } view || view == IChangeSet.FullView
+        return StreamEventId.FindView(exchange.Query) is not { Length: > 0 } view || view == IChangeSet.FullView
             || StreamPosition.TryParse($"{position}-{view}", out position) || Reject(exchange, "Invalid view");
     }
 

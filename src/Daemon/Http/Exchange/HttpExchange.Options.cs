@@ -211,7 +211,7 @@ internal sealed partial class HttpExchange
 
         if (_query.Get("index") is { Length: > 0 } index)
         {
-            if (!ulong.TryParse(index, NumberStyles.None, CultureInfo.InvariantCulture, out ulong value))
+            if (!StreamEventId.TryParse(index, out ulong value, out _))
             {
                 Text(StatusCodes.Status400BadRequest, "Invalid index");
                 return false;

@@ -17,10 +17,9 @@ internal readonly record struct StreamPosition(ulong Index, string View)
 
     public static bool TryParse(string text, out StreamPosition position)
     {
-        string[] parts = text.Split('-', 2);
-        bool isValid = ulong.TryParse(parts[0], NumberStyles.None, CultureInfo.InvariantCulture, out ulong index);
-        position = new StreamPosition(index, parts.Length > 1 ? parts[1] : "");
-        return isValid && (parts.Length == 1 || (position.View.Length > 0 && position.View.All(char.IsAsciiHexDigitLower)));
+        bool isValid = StreamEventId.TryParse(text, out ulong index, out string view);
+        position = new StreamPosition(index, view);
+        return isValid;
     }
 
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Index}{(View.Length > 0 ? "-" : "")}{View}");

@@ -20,6 +20,25 @@ public sealed class KvImportTests
         Assert.Empty(agent.Requests);
     }
 
+    [Theory]
+    [InlineData("""[{"key":"a"},{"key":"b","value":"!"}]""", "for key b: ")]
+    [InlineData("""[{"key":"a"},{"value":"dg=="}]""", "Entry 2 has no key")]
+    public async Task Import_writes_nothing_if_a_later_entry_is_invalid(string data, string error)
+    {
+        using var agent = new StubAgent { Otherwise = (200, "true") };
+        CliRun run = await agent.Run("kv", "import", data);
+        Assert.Equal((1, 0), (run.Exit, agent.Requests.Count));
+        Assert.Contains(error, run.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Rejected_import_reports_how_far_it_got()
+    {
+        using StubAgent agent = new StubAgent { Otherwise = (403, "Permission denied") }.Respond("PUT /v1/kv/a", "true");
+        CliRun run = await agent.Run("kv", "import", """[{"key":"a"},{"key":"b"},{"key":"c"}]""");
+        Assert.EndsWith("Imported 1 of 3 keys.\n", run.Error, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Import_detects_the_file_encoding()
     {
@@ -43,7 +62,7 @@ public sealed class KvImportTests
         Assert.Equal(["PUT /v1/kv/k?flags=3 v", "PUT /v1/kv/n"], agent.Requests);
         Assert.Equal(new CliRun(0, "", ""), await agent.Run("kv", "import", "null"));
         Assert.Equal(
-            "Error base 64 decoding value for key k: illegal base64 data at input byte 3\n",
+            "Error base 64 decoding value for key k: illegal base64 data at input byte 3\nNothing was imported.\n",
             (await agent.Run("kv", "import", """[{"key":"k","value":"abc def"}]""")).Error);
     }
 }

@@ -1,6 +1,6 @@
 namespace Consul.Fast.Daemon.Tests.Cli;
 
-/// <summary>Tests the findings of <c>doctor</c> about configuration that Envoy rejects.</summary>
+/// <summary>Tests the findings of <c>doctor</c> about the configuration of proxies.</summary>
 public sealed class DoctorMeshTests
 {
     [Fact]
@@ -24,6 +24,16 @@ public sealed class DoctorMeshTests
         Assert.Contains(
             "WARNING   settings: service-intentions db has a value that Envoy rejects, so the source is denied: source \"web\": \"*\"",
             (await agent.Run("doctor", "-only=settings")).Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Permissive_service_is_listed()
+    {
+        using StubAgent agent = CreateAgent()
+            .Respond("GET /v1/config/service-defaults?stale=", """[{"Kind":"service-defaults","Name":"db","MutualTLSMode":"permissive"}]""");
+        Assert.Contains(
+            "ADVISORY  settings: service-defaults db sets MutualTLSMode to permissive", (await agent.Run("doctor", "-only=settings")).Out,
+            StringComparison.Ordinal);
     }
 
     private static StubAgent CreateAgent() => new StubAgent { Otherwise = (200, "[]") }

@@ -40,6 +40,26 @@ public sealed class DoctorOutageTests
     }
 
     [Fact]
+    public async Task Members_with_one_node_ID_are_named()
+    {
+        using StubAgent agent = DoctorStubs.CreateAgent().Respond("GET /v1/agent/members", """
+            [{"Name":"a","Status":1,"Tags":{"id":"x"}},{"Name":"b","Status":1,"Tags":{"id":"x"}},{"Name":"old","Status":3,"Tags":{"id":"x"}}]
+            """);
+        CliRun run = await agent.Run("doctor", "-only=membership");
+        Assert.StartsWith("WARNING   membership: a, b have the same node ID, x.", run.Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Ignored_idempotency_keys_are_reported()
+    {
+        string server = DoctorStubs.Voter("s1").Replace("\"Version\"", "\"IgnoresIdempotencyKeys\":true,\"Version\"", StringComparison.Ordinal);
+        using StubAgent agent = DoctorStubs.CreateAgent(server);
+        CliRun run = await agent.Run("doctor", "-only=versions");
+        Assert.StartsWith("WARNING   versions: applications send an Idempotency-Key", run.Out, StringComparison.Ordinal);
+        Assert.Contains("raise-level", run.Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Plain_HTTP_to_an_HTTPS_port_is_named()
     {
         using var agent = new StubAgent { Otherwise = (400, "Client sent an HTTP request to an HTTPS server.") };

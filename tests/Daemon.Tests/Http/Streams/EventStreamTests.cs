@@ -148,6 +148,8 @@ public sealed class EventStreamTests : IAsyncLifetime, IDisposable
     [Theory]
     [InlineData("", "1-ab", "change")]
     [InlineData("?index=1&view=ab", null, "change")]
+    [InlineData("?index=1-ab", null, "change")]
+    [InlineData("?index=1-cd", null, "resync")]
     [InlineData("", "1-cd", "resync")]
     [InlineData("?index=1", null, "resync")]
     public async Task Stream_resumes_only_with_the_same_view(string query, string? lastEventId, string type)

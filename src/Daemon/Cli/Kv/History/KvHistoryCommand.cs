@@ -33,31 +33,35 @@ internal sealed class KvHistoryCommand : HistoryCommand
     {
         var query = new QueryText().AddIf(Shared.Stale, "stale").AddIf(_recurse.Value, "recurse");
         Reply reply = await client.GetAsync(GetHistoryPath(key), query.AddIf(_recurse.Value && !IsJson, "keys"));
-        string[][] rows = Read<string[][]>(reply, _recurse.Value ? DescribeWrites : DescribeVersions);
+        string[][] rows = Read(reply, root => _recurse.Value ? DescribeWrites(root, context) : DescribeVersions(root, context));
         if (rows.Length == 0) AclHint.Write(context, reply, "key:read");
         string[] columns = _recurse.Value ? ["Change"] : ["TTL", "Value"];
         context.Out.WriteLine(IsJson ? FormatJson(reply) : TextTable.Columns([["Index", "Time", "Token", .. columns], .. rows]));
     }
 
-    private static string[][] DescribeVersions(JsonElement versions) =>
+    private static string[][] DescribeVersions(JsonElement versions, CommandContext context) =>
     [
-        .. versions.Items().Select(static version =>
-            CreateRow(version, TextOrDash(version, "TTL"), version.Flag("Deleted") ? "(deleted)" : Abbreviate(version))),
+        .. versions.Items().Select(version =>
+            CreateRow(version, context, TextOrDash(version, "TTL"), version.Flag("Deleted") ? "(deleted)" : Abbreviate(version))),
     ];
 
     /// <summary>Omits the versions without a time, because the other changes at their indexes are unknown.</summary>
-    private static string[][] DescribeWrites(JsonElement versions) =>
+    private static string[][] DescribeWrites(JsonElement versions, CommandContext context) =>
     [
         .. versions.Items().Where(static version => version.Text("Time").Length > 0).GroupBy(static version => version.Number("Index"))
-            .Select(static write => CreateRow(
-                write.First(), string.Join(", ", write.GroupBy(static version => version.Flag("Deleted")).Select(DescribeChanges)))),
+            .Select(write => CreateRow(
+                write.First(), context,
+                string.Join(", ", write.GroupBy(static version => version.Flag("Deleted")).Select(DescribeChanges)))),
     ];
 
     private static string DescribeChanges(IGrouping<bool, JsonElement> versions) =>
         (versions.Key ? "deleted " : "set ") + (versions.Count() is > 1 and var count ? $"{count} keys" : versions.First().Text("Key"));
 
-    private static string[] CreateRow(JsonElement version, params string[] details) =>
-        [Format(version.Number("Index")), TextOrDash(version, "Time"), TokenLabel.Format(version, "AccessorID"), .. details];
+    private static string[] CreateRow(JsonElement version, CommandContext context, params string[] details) =>
+    [
+        Format(version.Number("Index")), TextOrDash(version, "Time"), TokenLabel.Format(version, "AccessorID", context.IsOutputTerminal),
+        .. details,
+    ];
 
     private static string TextOrDash(JsonElement version, string name) => version.Text(name) is { Length: > 0 } text ? text : "-";
 

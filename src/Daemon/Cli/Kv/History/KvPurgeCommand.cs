@@ -36,8 +36,9 @@ internal sealed class KvPurgeCommand : HistoryCommand
             return;
         }
 
-        string remark = hadVersions ? "" : " (its history had none)";
         if (key.EndsWith('/')) context.Error.WriteLine("Warning: only the key with exactly this name is purged, not the keys below it.");
-        context.Out.WriteLine($"Success! Purged the previous values of: {TerminalText.Escape(key)}{remark}");
+        string name = TerminalText.Escape(key);
+        context.Out.WriteLine(hadVersions ? $"Success! Purged the previous values of: {name}"
+            : $"The history has no previous values of: {name}\nCheck the key's spelling. Any values in change streams were purged.");
     }
 }

@@ -42,7 +42,7 @@ internal sealed class KvChangesEndpoint
 
         request.Key = exchange.ArgumentBytes.ToArray();
         request.Recurse = query.Has("recurse");
-        request.View = query.Get("view") ?? "";
+        request.View = StreamEventId.FindView(query);
         return request.Recurse || exchange.RequireArgument("Missing key name");
     }
 

@@ -1,0 +1,30 @@
+using System.Text;
+
+namespace Consul.Fast.Daemon.Tests.Cli;
+
+/// <summary>Input of which a command could ignore a part without a message.</summary>
+public sealed class SilentInputTests
+{
+    [Theory]
+    [InlineData("Kind = \"service-defaults\" Name = \"a\" Kind = \"service-defaults\" Name = \"b\"", "Name is both \"a\" and \"b\"")]
+    [InlineData("kind = \"service-defaults\" name = \"a\" Kind = \"service-router\" Name = \"a\"", "Kind is both")]
+    [InlineData("""{"Kind":"service-defaults","Name":"a","Name":"b"}""", "Name is both")]
+    [InlineData("""{"Kind":"service-defaults","Name":"a"} {"Kind":"service-defaults","Name":"b"}""", "after top-level value")]
+    public async Task Config_write_rejects_two_entries_in_one_file(string text, string error)
+    {
+        using var agent = new StubAgent { Otherwise = (200, "true") };
+        CliRun run = await CliRun.Create(["config", "write", $"-http-addr={agent.Address}", "-"], [], Encoding.UTF8.GetBytes(text));
+        Assert.Equal((1, 0), (run.Exit, agent.Requests.Count));
+        Assert.Contains(error, run.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Empty_token_file_gets_a_warning()
+    {
+        string file = Path.GetTempFileName();
+        using var agent = new StubAgent { Otherwise = (200, "true") };
+        CliRun run = await agent.Run("kv", "put", $"-token-file={file}", "k", "v");
+        File.Delete(file);
+        Assert.Equal((0, $"Warning: the token file {file} is empty; using the agent's default token, or the anonymous token\n"), (run.Exit, run.Error));
+    }
+}
