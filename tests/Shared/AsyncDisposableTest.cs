@@ -5,7 +5,7 @@ public abstract class AsyncDisposableTest : IAsyncDisposable, IAsyncLifetime
 {
     public abstract ValueTask DisposeAsync();
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public virtual Task InitializeAsync() => Task.CompletedTask;
 
     Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
 }

@@ -7,7 +7,7 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Tests.Agent;
 
 /// <summary>Tests which check results an agent takes over from its previous process. No periodic check runs, because its clock stands.</summary>
-public sealed class RestartedCheckTests : IAsyncLifetime, IAsyncDisposable
+public sealed class RestartedCheckTests : AsyncDisposableTest
 {
     private static readonly CheckType s_tcp = new() { CheckId = "c", Name = "c", Tcp = "127.0.0.1:1", IntervalNs = Nanoseconds(3600) };
     private static readonly CheckType s_ttl = new() { CheckId = "c", Name = "c", TtlNs = Nanoseconds(30), Status = CheckStatus.Passing };
@@ -20,11 +20,7 @@ public sealed class RestartedCheckTests : IAsyncLifetime, IAsyncDisposable
 
     private string Status => _agent!.Check("c").Status;
 
-    public Task InitializeAsync() => Task.CompletedTask;
-
-    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
-
-    public async ValueTask DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         if (_agent is not null) await _agent.DisposeAsync();
         Directory.Delete(_directory, recursive: true);

@@ -39,8 +39,8 @@ public sealed class AdmissionTests
     public void Joining_agent_with_the_node_id_of_a_live_member_is_rejected(string kind, string? error)
     {
         Member original = ClientMember("c1", ("id", "x")) with { Status = kind == "original failed" ? MemberStatus.Failed : MemberStatus.Alive };
-        Member joining = ClientMember("c2", ("id", "x"), ("build", kind == "old version" ? "0.8.4" : "1.10.0"))
-            with { Address = original.Address, Port = kind == "renamed" ? original.Port : 1 };
+        Member joining = ClientMember("c2", ("id", "x"), ("build", kind == "old version" ? "0.8.4" : "1.10.0"));
+        joining = joining with { Address = original.Address, Port = kind == "renamed" ? original.Port : 1 };
         var border = new ForeignServerFilter(new ClusterIdentity(null, NullLogger.Instance), () => [original], NullLogger.Instance);
         Assert.Equal(error, new LanAdmission("me", "me-id", "dc1", border).ValidateMerge([joining]));
     }

@@ -29,7 +29,7 @@ public sealed class KvHistoryTests
 
         Assert.Matches("\"app/\" +50 +24h0m0s +67108864 +400 ", await RunAsync(client, "operator kv-history list"));
         string deletion = (await RunAsync(client, "kv history", "-recurse", "app/")).Split('\n')[1];
-        Assert.Matches($@"^\d+ +20\S+Z +{accessor} \(.+\) +deleted 200 keys$", deletion);
+        Assert.Matches($@"^\d+ +20\S+Z +{accessor} +deleted 200 keys$", deletion);
         Assert.Matches(@"^Index +Time +Token +TTL +Value\n\d+ .* - +\(deleted\)\n", await RunAsync(client, "kv history", "app/7"));
         ulong before = ulong.Parse(deletion.Split(' ')[0], CultureInfo.InvariantCulture) - 1;
         Assert.Equal("a\n7\n", await RunAsync(client, "kv get", $"-at={before}", "app/7"));

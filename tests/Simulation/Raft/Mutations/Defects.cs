@@ -102,7 +102,7 @@ internal static class Defects
             " || Latest.Configuration.Servers.Any(server => server.Id != _settings.ServerId)",
             "",
             "2+2m",
-            FirstSeed: 6600),
+            FirstSeed: 500),
         new("Leadership is handed to a server that lacks entries", Transfer,
             "|| target.MatchIndex < LastIndex) return;",
             ") return;"),
