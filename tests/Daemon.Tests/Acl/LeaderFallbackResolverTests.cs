@@ -23,10 +23,10 @@ public sealed class LeaderFallbackResolverTests(AclFixture acl) : IClassFixture<
         Assert.Equal(AclFixture.Accessor, found.Token?.AccessorId);
 
         // The resolver asks whether it is behind between its first and its second lookup.
-        TokenAuthority CatchUp()
+        ValueTask<TokenAuthority> CatchUp()
         {
             store.Revert(leader.Store.Capture());
-            return TokenAuthority.Leader;
+            return new(TokenAuthority.Leader);
         }
     }
 }

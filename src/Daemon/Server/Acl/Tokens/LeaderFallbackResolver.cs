@@ -10,10 +10,10 @@ namespace Consul.Fast.Daemon.Server.Acl;
 /// be used immediately through any server, including one that has not applied it yet. Without the leader's reply, a
 /// secret is reported as unknown only if this server has seen its token deleted. Thread safe.
 /// </summary>
-/// <param name="getAuthority">Returns which server knows all tokens.</param>
+/// <param name="findAuthority">See <see cref="TokenAuthorityFinder"/>.</param>
 /// <param name="fetch">Reads a token from the leader. Supports cancellation.</param>
 internal sealed class LeaderFallbackResolver(
-    LocalTokenResolver stored, StateStore store, Func<TokenAuthority> getAuthority,
+    LocalTokenResolver stored, StateStore store, Func<ValueTask<TokenAuthority>> findAuthority,
     Func<TokenGetRequest, ValueTask<RpcResult<TokenResponse>>> fetch, string datacenter, TimeProvider time) : ITokenResolver
 {
     /// <summary>Limits concurrent leader lookups for unknown tokens. Further requests do without the leader.</summary>
@@ -29,15 +29,15 @@ internal sealed class LeaderFallbackResolver(
     public ValueTask<ResolvedToken> ResolveAsync(string secret)
     {
         ResolvedToken found = stored.Resolve(secret);
-        if (!found.IsUnknown) return new(found);
-        TokenAuthority authority = getAuthority();
-        return authority == TokenAuthority.Local ? new(stored.Resolve(secret)) : new(QueryAsync(secret, authority));
+        return found.IsUnknown ? ConfirmAsync(secret) : new(found);
     }
 
-    private async Task<ResolvedToken> QueryAsync(string secret, TokenAuthority authority)
+    private async ValueTask<ResolvedToken> ConfirmAsync(string secret)
     {
+        TokenAuthority authority = await findAuthority();
         // A stored token has expired or has just arrived, so the leader has nothing to add.
-        if (store.Current.AclTokenBySecret(secret, null).Value is not null) return stored.Resolve(secret);
+        if (authority == TokenAuthority.Local || store.Current.AclTokenBySecret(secret, null).Value is not null)
+            return stored.Resolve(secret);
         bool? exists = null;
         try
         {
@@ -79,13 +79,4 @@ internal sealed class LeaderFallbackResolver(
         if (state.AclTokenBySecret(secret, watches).Value is null)
             await store.Watches.WaitAsync(watches, state.Version, s_timeout, CancellationToken.None);
     }
-}
-
-/// <summary>The server that has applied every committed token.</summary>
-internal enum TokenAuthority
-{
-    /// <summary>There is no leader, or this server is still establishing leadership.</summary>
-    None,
-    Local,
-    Leader,
 }

@@ -29,15 +29,8 @@ internal static class ServerTokenResolvers
         if (!routing.IsEnabled) return OpenAccess.Instance;
         ILogger logger = agent.Loggers.CreateLogger("agent.server.acl");
         return new StartupTokenResolver(
-            CreateCaughtUp(agent, raft, GetAuthority, routing, routes, logger), raft.Store, raft.Storage.Log, () => raft.Node.Status,
+            CreateCaughtUp(agent, raft, readiness, routing, routes, logger), raft.Store, raft.Storage.Log, () => raft.Node.Status,
             CreateScratch, agent.MasterToken, logger);
-
-        TokenAuthority GetAuthority() => raft.Node.Status switch
-        {
-            { Role: RaftRole.Leader } => readiness.IsEstablished ? TokenAuthority.Local : TokenAuthority.None,
-            { LeaderAddress.Length: > 0 } => TokenAuthority.Leader,
-            _ => TokenAuthority.None,
-        };
 
         (StateStore, LocalTokenResolver) CreateScratch()
         {
@@ -48,12 +41,13 @@ internal static class ServerTokenResolvers
 
     /// <summary>Creates the resolver for a server that has applied its log.</summary>
     private static ITokenResolver CreateCaughtUp(
-        ServerDependencies agent, ServerRaft raft, Func<TokenAuthority> getAuthority, PrimaryRouting routing, Deferred<ServerRoutes> routes,
+        ServerDependencies agent, ServerRaft raft, ServerReadiness readiness, PrimaryRouting routing, Deferred<ServerRoutes> routes,
         ILogger logger)
     {
         AgentConfig config = agent.Config;
         var stored = new LeaderFallbackResolver(
-            new LocalTokenResolver(config, raft.Store, agent.MasterToken, agent.Time, logger), raft.Store, getAuthority,
+            new LocalTokenResolver(config, raft.Store, agent.MasterToken, agent.Time, logger), raft.Store,
+            new TokenAuthorityFinder(agent, raft, readiness).FindAsync,
             request => routes.Value.Others.CallAsync(AclTokenMethods.Read, request), config.Node.Datacenter, agent.Time);
         if (routing.IsPrimary) return stored;
         var primary = new ServerTokenSource(() => routes.Value.Own, config.Node.Datacenter, routing.Primary);
