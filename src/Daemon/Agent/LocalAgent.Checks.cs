@@ -229,7 +229,8 @@ internal sealed partial class LocalAgent
     private void Run(HealthCheck check, CheckType? definition)
     {
         if (definition is null) return;
-        definition = definition with { CheckId = check.CheckId, Status = check.Status };
+        // A definition from the data directory has no service ID and no token, and must equal the one that was registered.
+        definition = definition with { CheckId = check.CheckId, ServiceId = check.ServiceId, Status = check.Status, Token = "" };
         checks.Start(ThroughProxy(check.ServiceId, definition), check.Output);
         KeepReapTime(check.CheckId, definition.DeregisterCriticalServiceAfterNs);
         ResumeSavedResult(check, definition);

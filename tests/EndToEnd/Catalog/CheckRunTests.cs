@@ -42,6 +42,7 @@ public sealed class CheckRunTests
         Assert.Contains("Unknown check ID \"absent\"", (await RunAsync(agent, owner, "run", "absent")).Error);
         Assert.Matches(@"beat +ttl +critical +- +- +-\n", (await RunAsync(agent, owner, "list")).Out);
         (await agent.Api.Put($"/v1/agent/check/warn/beat?token={owner}")).Expect(200);
+        (await agent.Api.Put($"/v1/agent/reload?token={Root}")).Expect(200);
         Assert.Matches(@"beat +ttl +warning +20\S+Z +0s +warning\n", (await RunAsync(agent, owner, "list")).Out);
         Assert.Equal("[]", (await agent.Api.Get("/v1/agent/check-runs")).Text.Trim());
     }
