@@ -10,6 +10,7 @@ public sealed class SilentInputTests
     [InlineData("kind = \"service-defaults\" name = \"a\" Kind = \"service-router\" Name = \"a\"", "Kind is both")]
     [InlineData("""{"Kind":"service-defaults","Name":"a","Name":"b"}""", "Name is both")]
     [InlineData("""{"Kind":"service-defaults","Name":"a"} {"Kind":"service-defaults","Name":"b"}""", "after top-level value")]
+    [InlineData("""[{"Kind":"service-defaults","Name":"a"}]""", "the input is a list")]
     public async Task Config_write_rejects_two_entries_in_one_file(string text, string error)
     {
         using var agent = new StubAgent { Otherwise = (200, "true") };

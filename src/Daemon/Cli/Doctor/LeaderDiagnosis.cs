@@ -31,8 +31,9 @@ internal sealed class LeaderDiagnosis(DoctorClient client, Diagnosis diagnosis, 
     public void ReportWaiting(string[] joined, int expected)
     {
         const string Start = "Start the other servers, and check retry_join and their gossip port (8301 by default)";
-        string cause = joined.Length == 0 ? $"the servers are waiting until bootstrap_expect of them have joined. {Start}"
-            : expected == 0 ? "no server sets bootstrap_expect. Set it to the number of servers, or join a running cluster"
+        string cause = joined.Length == 0
+            ? $"the servers are waiting until bootstrap_expect of them have joined, or until a running cluster adds them. {Start}"
+            : expected == 0 ? $"no server sets bootstrap_expect, which only a new cluster needs. For an existing cluster: {Start}"
             : joined.Length < expected ? $"{joined.Length} of {expected} servers have joined ({NameList.Format(joined)}). {Start}"
             : $"{joined.Length} of {expected} servers have joined. Check that they agree on bootstrap_expect, that their RPC port "
                 + "(8300 by default) is reachable, and that their TLS settings match";

@@ -70,7 +70,8 @@ internal sealed class MembershipDiagnosis(Diagnosis diagnosis, Remedies remedies
             diagnosis.AddCause(
                 Areas.Membership,
                 "the agent knows no server. The usual causes are stopped servers, a wrong retry_join address, a blocked gossip port (8301 "
-                + "by default) and a wrong gossip key (encrypt). To see the join error, read the agent's log or pass its recovery token",
+                + "by default), a wrong gossip key (encrypt) and a cloned node ID. To see the join error, read the agent's log or pass its "
+                + "recovery token",
                 Remedies.ShowLog);
         }
         else if (agent.HasPeers)

@@ -42,7 +42,8 @@ internal sealed class KvImportCommand : KvCommand
         byte[][] values = new byte[entries.Count][];
         for (int i = 0; i < values.Length; i++)
         {
-            if (FullKey(entries[i].Key).Length == 0) return context.Fail($"Error! Entry {i + 1} has no key. Nothing was imported.");
+            if (CheckKey(FullKey(entries[i].Key)) is { } invalid)
+                return context.Fail($"Error! Entry {i + 1} {invalid}. Nothing was imported.");
             if (!JsonBase64.TryDecode(entries[i].Value, out values[i], out error))
                 return context.Fail($"Error base 64 decoding value for key {entries[i].Key}: {error}\nNothing was imported.");
         }
@@ -64,6 +65,10 @@ internal sealed class KvImportCommand : KvCommand
             return null;
         }
     }
+
+    private static string? CheckKey(string key) => key.Length == 0 ? "has no key"
+        : $"/{key}".Contains("//", StringComparison.Ordinal) || key.Split('/').Any(static part => part is "." or "..")
+            ? $"has the key {GoText.Quote(key)}, which begins with \"/\" or has an empty, \".\" or \"..\" part" : null;
 
     private async Task<string?> ImportAsync(ConsulClient client, KvImportEntry entry, byte[] value, CommandContext context)
     {

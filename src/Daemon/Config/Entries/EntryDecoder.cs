@@ -8,12 +8,19 @@ namespace Consul.Fast.Daemon.Config.Entries;
 /// <summary>Decodes a config entry from JSON or HCL. Never throws.</summary>
 internal static class EntryDecoder
 {
+    private const string OneEntryPerFile = "put each config entry into a file of its own";
+
     /// <summary>Parses and decodes a file or a response.</summary>
     public static bool TryParse(
         ReadOnlyMemory<byte> content, EntryAuthor author, [NotNullWhen(true)] out IConfigEntry? entry, out string error)
     {
         entry = null;
-        if (!FileSource.TryParseRaw(content, out ConfigObject? written, out error)) return false;
+        if (!FileSource.TryParseRaw(content, out ConfigObject? written, out error))
+        {
+            if (content.Span.TrimStart(" \t\r\n"u8) is [(byte)'[', ..]) error = $"the input is a list; {OneEntryPerFile}";
+            return false;
+        }
+
         error = FindSecondEntry(written, "Kind") ?? FindSecondEntry(written, "Name") ?? "";
         return error.Length == 0 && TryDecode(written, author, out entry, out error);
     }
@@ -42,5 +49,5 @@ internal static class EntryDecoder
     private static string? FindSecondEntry(ConfigObject written, string key) => written.Replaced.Concat(written.Pairs)
         .Where(pair => pair.Key.Equals(key, StringComparison.OrdinalIgnoreCase)).Select(static pair => pair.Value).OfType<string>()
         .Distinct().ToArray() is [string first, string second, ..]
-        ? $"{key} is both {GoText.Quote(first)} and {GoText.Quote(second)}; put each config entry into a file of its own" : null;
+        ? $"{key} is both {GoText.Quote(first)} and {GoText.Quote(second)}; {OneEntryPerFile}" : null;
 }

@@ -23,6 +23,8 @@ public sealed class KvImportTests
     [Theory]
     [InlineData("""[{"key":"a"},{"key":"b","value":"!"}]""", "for key b: ")]
     [InlineData("""[{"key":"a"},{"value":"dg=="}]""", "Entry 2 has no key")]
+    [InlineData("""[{"key":"a/"},{"key":"/b"}]""", "Entry 2 has the key \"/b\"")]
+    [InlineData("""[{"key":".a"},{"key":"a/../b"}]""", "Entry 2 has the key")]
     public async Task Import_writes_nothing_if_a_later_entry_is_invalid(string data, string error)
     {
         using var agent = new StubAgent { Otherwise = (200, "true") };

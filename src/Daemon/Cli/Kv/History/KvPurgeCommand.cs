@@ -39,6 +39,7 @@ internal sealed class KvPurgeCommand : HistoryCommand
         if (key.EndsWith('/')) context.Error.WriteLine("Warning: only the key with exactly this name is purged, not the keys below it.");
         string name = TerminalText.Escape(key);
         context.Out.WriteLine(hadVersions ? $"Success! Purged the previous values of: {name}"
-            : $"The history has no previous values of: {name}\nCheck the key's spelling. Any values in change streams were purged.");
+            : $"The history has no previous values of: {name}\n"
+                + "Check the key's spelling, and whether a history rule covers it. Any values in change streams were purged.");
     }
 }

@@ -59,7 +59,7 @@ internal sealed class CheckRunsEndpoint(LocalAgent agent, AgentAuthorization aut
             () => agent.RunningChecks.Find(id) == runner && agent.State.Check(id) is { } check ? CreateReport(check) : null);
         if (row is null)
         {
-            exchange.NotFound($"Check {GoText.Quote(id)} was deregistered or changed during its run");
+            exchange.NotFound($"Check {GoText.Quote(id)} was deregistered or changed during its run, or the agent is shutting down");
             return;
         }
 
@@ -68,7 +68,7 @@ internal sealed class CheckRunsEndpoint(LocalAgent agent, AgentAuthorization aut
     }
 
     private CheckRunReport CreateReport(HealthCheck check) => new(
-        check.CheckId, check.ServiceId, check.Type, check.Status,
+        check.CheckId, check.ServiceId, agent.RunningChecks.GetType(check.CheckId)?.TypeName ?? check.Type, check.Status,
         agent.RunningChecks.Find(check.CheckId)?.LastRun is { } run ? Describe(run) : null);
 
     private LastCheckRun Describe(CheckRun run)
