@@ -1,4 +1,3 @@
-using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Client;
 using Consul.Fast.Daemon.Config;
