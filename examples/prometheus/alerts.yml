@@ -60,7 +60,7 @@ groups:
           summary: "The certificate of the agent at {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
           description: "Run consul-fast doctor for the command that renews it. The agent reloads it without a restart."
 
-      # The servers report the next three rules' metrics for all live agents, including those that Prometheus does not scrape.
+      # The servers report the members_tls metrics for all live agents, including those that Prometheus does not scrape.
       - alert: ConsulCAExpiring
         expr: min by (datacenter) (consul_members_tls_ca_expiry) < 90 * 24 * 3600
         for: 5m
@@ -81,13 +81,67 @@ groups:
 
       # Lower the threshold if your own tools issue short-lived certificates.
       - alert: ConsulManualCertificateExpiring
-        expr: min by (datacenter) (consul_members_tls_manual_cert_expiry) < 7 * 24 * 3600
+        expr: min by (datacenter) (consul_members_tls_manual_cert_expiry) < 28 * 24 * 3600
         for: 5m
         labels:
           severity: warning
         annotations:
           summary: "A manually renewed certificate in datacenter {{ $labels.datacenter }} expires in {{ $value | humanizeDuration }}"
           description: "Run consul-fast doctor to find the agent, and replace its certificate file."
+
+      - alert: ConsulCertificateExpired
+        expr: min by (datacenter) (consul_members_tls_cert_expiry) <= 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The certificate of an agent in datacenter {{ $labels.datacenter }} has expired"
+          description: "Run consul-fast doctor to find the agent, and the command that renews it."
+
+      - alert: ConsulCertificateNotYetValid
+        expr: max by (datacenter) (consul_members_tls_cert_not_yet_valid) > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The certificate of an agent in datacenter {{ $labels.datacenter }} is not valid yet"
+          description: "A clock is or was wrong. Run consul-fast doctor to find the agent."
+
+      - alert: ConsulMeshRootExpiring
+        expr: min by (datacenter) (consul_mesh_active_root_ca_expiry) < 90 * 24 * 3600
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The mesh root of datacenter {{ $labels.datacenter }} expires in {{ $value | humanizeDuration }}"
+          description: "All mesh connections fail once it has expired. Run consul-fast connect ca rotate in the primary datacenter."
+
+      - alert: ConsulMeshIntermediateExpired
+        expr: min by (datacenter) (consul_mesh_active_signing_ca_expiry) <= 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The certificate that signs mesh certificates in datacenter {{ $labels.datacenter }} has expired"
+          description: "Run consul-fast doctor for the reason why it was not renewed."
+
+      - alert: ConsulVaultTokenExpired
+        expr: min by (datacenter) (consul_mesh_ca_vault_token_ttl) <= 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The Vault token of the mesh CA in datacenter {{ $labels.datacenter }} has expired"
+          description: "Run consul-fast doctor for the reason why it was not renewed."
+
+      - alert: ConsulGatewayCertificateExpiring
+        expr: min by (datacenter) (consul_mesh_gateway_cert_expiry) < 28 * 24 * 3600
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "An inline certificate in datacenter {{ $labels.datacenter }} expires in {{ $value | humanizeDuration }}"
+          description: "Run consul-fast doctor to find the config entry, and write it with a new certificate."
 
       - alert: ConsulDiskAlmostFull
         expr: consul_server_disk_free_bytes / consul_server_disk_size_bytes < 0.1

@@ -19,11 +19,12 @@ internal sealed class AgentInstance : IAsyncDisposable
     private SlowLogStore? _log;
     private KestrelServer? _http;
 
-    public AgentInstance(VirtualCluster cluster, IPAddress address, Func<AgentConfig> loadConfig, AgentLogging logging)
+    public AgentInstance(
+        VirtualCluster cluster, IPAddress address, Func<AgentConfig> loadConfig, AgentLogging logging, Func<TimeSpan> clockOffset)
     {
         AgentConfig config = loadConfig();
         _address = address;
-        _time = new PausableClock(cluster.Time);
+        _time = new PausableClock(cluster.Time, clockOffset);
         Host = cluster.Network.AddHost(address, _time);
         var metrics = new MetricsRegistry(config.Telemetry, config.Node.Name, _time);
         _process = new AgentProcess(new AgentProcessContext(config, logging, metrics, loadConfig, _time)

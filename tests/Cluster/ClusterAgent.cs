@@ -53,6 +53,9 @@ internal sealed class ClusterAgent : IAsyncDisposable
     /// <summary>Shorthands for requests through <see cref="Http"/>.</summary>
     public Api Api { get; }
 
+    /// <summary>How far the host's wall clock is ahead.</summary>
+    public TimeSpan ClockOffset { get; set; }
+
     public bool IsRunning => _instance is not null;
 
     /// <summary>The patterns in the running agent's HTTP route table.</summary>
@@ -79,7 +82,7 @@ internal sealed class ClusterAgent : IAsyncDisposable
     public async Task StartAsync()
     {
         Assert.False(IsRunning, $"{Name} is already running");
-        _instance = new AgentInstance(_cluster, Address, LoadConfig, _logging);
+        _instance = new AgentInstance(_cluster, Address, LoadConfig, _logging, () => ClockOffset);
         await _instance.StartAsync();
     }
 

@@ -38,6 +38,46 @@ public sealed class RejoinTests
     });
 
     [Fact]
+    public Task Client_that_outlives_its_join_address_returns_only_to_its_own_cluster() => VirtualCluster.RunAsync(seed: 0, async cluster =>
+    {
+        ClusterAgent first = await StartAsync(cluster, "s1", "-server", "-bootstrap");
+        await cluster.PutAsync(first, "key", "value");
+        ClusterAgent client = await StartAsync(cluster, "c1", $"-retry-join={first.Address}");
+        ClusterAgent second = await StartAsync(cluster, "s2", "-server", $"-retry-join={first.Address}");
+        await cluster.UntilVotersAsync(first, 2);
+        await first.LeaveAsync();
+        await cluster.AgreeOnLeaderAsync(1);
+
+        await client.LeaveAsync();
+        await client.StartAsync();
+        await UntilReadAsync(cluster, client, "value");
+
+        // A changed retry_join may be meant to move the agent to another cluster.
+        await client.LeaveAsync();
+        client.Flags.Add($"-retry-join={cluster.Add("down").Address}");
+        await client.StartAsync();
+        await AssertStaysAloneAsync();
+
+        client.Flags.RemoveAt(client.Flags.Count - 1);
+        await client.StopAsync();
+        await second.StopAsync();
+        Directory.Delete(second.DataDirectory, recursive: true);
+        second.Flags.Add("-bootstrap");
+        await second.StartAsync();
+        await cluster.PutAsync(second, "key", "other");
+        await client.StartAsync();
+        await AssertStaysAloneAsync();
+        Assert.Contains("no member is a live server of this agent's cluster", client.Log, StringComparison.Ordinal);
+        Assert.Equal(1, (await second.Api.Get("/v1/agent/members")).Json.GetArrayLength());
+
+        async Task AssertStaysAloneAsync()
+        {
+            await cluster.Delay(TimeSpan.FromMinutes(1));
+            Assert.Equal(1, (await client.Api.Get("/v1/agent/members")).Json.GetArrayLength());
+        }
+    });
+
+    [Fact]
     public Task Emptied_server_in_bootstrap_mode_joins_the_running_cluster() => VirtualCluster.RunAsync(seed: 0, async cluster =>
     {
         string backup = Path.Combine(cluster.Directory, "state.snap");

@@ -64,6 +64,9 @@ internal sealed class VirtualCluster
         return _agents[^1];
     }
 
+    /// <summary>Advances the wall clock of all hosts without firing a timer, as a downtime does.</summary>
+    public void Skip(TimeSpan time) => _clock.Skip(time);
+
     public Task Delay(TimeSpan time, CancellationToken cancellation = default) => Task.Delay(time, _clock, cancellation);
 
     /// <summary>Polls a condition until it holds.</summary>

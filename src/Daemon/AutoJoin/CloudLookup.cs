@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Consul.Fast.Daemon.Json.Trees;
 using Consul.Fast.Daemon.Outbound;
@@ -19,6 +21,7 @@ internal sealed class CloudLookup(
     CancellationToken cancellation)
 {
     private readonly CloudHttp _http = new(environment);
+    private X509Certificate2Collection? _cas;
 
     public JoinEntry Entry => entry;
 
@@ -94,15 +97,38 @@ internal sealed class CloudLookup(
     /// <inheritdoc cref="ReadFileAsync" path="/param"/>
     public async Task<string> ReadTokenAsync(string name, string path) => (await ReadFileAsync(name, path).ConfigureAwait(false)).Trim();
 
+    /// <param name="name">The text's source, for the error.</param>
+    public static X509Certificate2Collection ParseCertificates(string name, string pem)
+    {
+        X509Certificate2Collection certificates = [];
+        try
+        {
+            certificates.ImportFromPem(pem);
+        }
+        catch (CryptographicException)
+        {
+            throw new DiscoveryException($"{name} contains an invalid certificate");
+        }
+
+        return certificates.Count > 0 ? certificates : throw new DiscoveryException($"{name} contains no certificate");
+    }
+
+    /// <summary>If the variable names a file, all further requests trust its CAs instead of the system's.</summary>
+    public async Task TrustCaFileAsync(string variable)
+    {
+        if (GetVariable(variable) is not { } path) return;
+        _cas = ParseCertificates(variable, await ReadFileAsync(variable, path).ConfigureAwait(false));
+    }
+
     public async Task<string> FetchTextAsync(CloudRequest request) =>
-        Encoding.UTF8.GetString(await _http.SendAsync(request, cancellation).ConfigureAwait(false)).Trim();
+        Encoding.UTF8.GetString(await SendAsync(request).ConfigureAwait(false)).Trim();
 
     public async Task<DataNode> FetchJsonAsync(CloudRequest request) =>
-        JsonTree.Parse(await _http.SendAsync(request, cancellation).ConfigureAwait(false))
+        JsonTree.Parse(await SendAsync(request).ConfigureAwait(false))
         ?? throw new DiscoveryException($"{request.Action}: the response is not a JSON object");
 
     public async Task<DataNode> FetchXmlAsync(CloudRequest request) =>
-        XmlTree.Parse(await _http.SendAsync(request, cancellation).ConfigureAwait(false))
+        XmlTree.Parse(await SendAsync(request).ConfigureAwait(false))
         ?? throw new DiscoveryException($"{request.Action}: the response is not XML");
 
     /// <summary>Returns a cached OAuth 2.0 access token, or requests a new one.</summary>
@@ -143,6 +169,9 @@ internal sealed class CloudLookup(
 
         throw new DiscoveryException("the list does not end: the server returned the same next page twice");
     }
+
+    private Task<byte[]> SendAsync(CloudRequest request) =>
+        _http.SendAsync(_cas is null ? request : request with { Tls = request.Tls with { CaCertificates = _cas } }, cancellation);
 
     private async Task<T> RunBlockingAsync<T>(string name, Func<T> read)
     {

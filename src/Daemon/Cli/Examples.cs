@@ -35,6 +35,7 @@ internal static class Examples
         ["checks list"] = ["checks list"],
         ["checks run"] = ["checks run service:web-1"],
         ["connect ca get-config"] = ["connect ca get-config"],
+        ["connect ca rotate"] = ["connect ca rotate"],
         ["connect ca set-config"] = ["connect ca set-config -config-file ca.json"],
         ["debug state-diff"] = ["debug state-diff old.snap new.snap", "debug state-diff -ignore-indexes old.snap data"],
         ["event"] = ["event -name=deploy 1.4.2", "event -name=deploy -service=web"],

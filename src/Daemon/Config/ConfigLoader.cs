@@ -69,7 +69,8 @@ internal static class ConfigLoader
         if (input.AutoConfig is { } autoConfig) sources.Insert(0, SourceDecoder.Decode(autoConfig, "the settings from the servers"));
         string[] paths = [.. variables.ConfigFiles(), .. input.Files];
         List<string> skipped = [];
-        sources.AddRange(FileSource.Read(paths, format, Skip));
+        ConfigObject[] files = [.. FileSource.Read(paths, format, Skip)];
+        sources.AddRange(files);
         sources.Add(TopLevelLists(variableValues, wanted: false));
         if (variables.Hcl() is { } fragment) sources.Add(Fragment(fragment, "environment.hcl"));
         sources.Add(TopLevelLists(flags, wanted: false));
@@ -77,6 +78,8 @@ internal static class ConfigLoader
         var merged = new ConfigObject();
         foreach (ConfigObject source in sources) SourceMerger.Merge(merged, source);
         AclBuilder.AddImpliedKeys(merged);
+        if (paths.Length > 0 && files.Length == 0 && merged["data_dir"] is null && !devMode && !input.DefinitionsOnly)
+            warnings.Add($"{string.Join(", ", paths)} has no configuration file. To create one for each host, run: consul-fast init -h");
 
         var builder = new ConfigBuilder(merged, devMode, environment);
         AgentConfig config = builder.Build(input.DefinitionsOnly);

@@ -48,6 +48,19 @@ internal sealed class AtomicFile : IDisposable
         return new AtomicFile(path, temporary);
     }
 
+    /// <summary>Deletes the temporary files of durable writes that a crash has interrupted. They may hold keys.</summary>
+    /// <param name="depth">How many levels of subdirectories to include.</param>
+    public static void DeleteLeftovers(string directory, int depth = 0)
+    {
+        const string AnyGuid = "????????-????-????-????-????????????";
+        var options = new EnumerationOptions { RecurseSubdirectories = depth > 0, MaxRecursionDepth = depth };
+        foreach (string path in Directory.GetFiles(directory, $"*-{AnyGuid}.tmp", options)) File.Delete(path);
+    }
+
+    /// <summary>Lets all users read the new file.</summary>
+    public void MakePublic() =>
+        PlatformFiles.SetMode(_temporary, PlatformFiles.PrivateFile | UnixFileMode.GroupRead | UnixFileMode.OtherRead);
+
     /// <summary>Renames the new file over the old one. The rename is not synced: a power failure may undo it.</summary>
     public void Replace()
     {

@@ -30,7 +30,7 @@ internal sealed class AgentCaches : IDisposable
         ILogger cacheLogger = context.Logging.CreateLogger("agent.cache");
         Contacts = new LeaderContacts(services, datacenter, context.Time);
         Cache = new AgentCache(services, authorizer, Contacts, datacenter, GetLimits(config), context.Time, context.Metrics, cacheLogger);
-        Leaves = new LeafCertificates(Cache, datacenter, context.Time);
+        Leaves = new LeafCertificates(Cache, datacenter, context.Time) { Logger = cacheLogger };
         Events = new EventStreams(authorizer, context.Time, context.Metrics, context.Logging.CreateLogger("agent.http"));
         Changes = new KvChangeFeeds(services, authorizer, datacenter, timers, context.Metrics, cacheLogger);
         if (client is not null)

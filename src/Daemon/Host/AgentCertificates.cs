@@ -61,10 +61,10 @@ internal sealed class AgentCertificates : IAsyncDisposable
         Store?.Changed += () =>
         {
             watch.ReloadIfChanged();
-            AnnounceIssuer();
+            Announce();
         };
         if (_renewal is not null && _context.Config.Server.Enabled) await _renewal.RenewIfDueAsync(cancellation);
-        AnnounceIssuer();
+        await ConfigFileQueue.Shared.RunAsync(Announce);
         await watch.StartAsync();
         _renewal?.Start();
     }
@@ -89,9 +89,12 @@ internal sealed class AgentCertificates : IAsyncDisposable
         if (_renewal is not null) await _renewal.DisposeAsync();
     }
 
-    private void AnnounceIssuer()
+    /// <summary>Shows the CAs to local programs, and a server's issuer to the other agents.</summary>
+    private void Announce()
     {
-        if (Store?.Current.Issuer is { } issuer)
+        if (Store is null) return;
+        _context.Runtime.PublishCas(Store.Current.Trusted, Store.Config.Tls.CaFile);
+        if (Store.Current.Issuer is { } issuer)
             _pools.SetTag(IssuerTag.Key, new IssuerTag(issuer.History.Version, Store.Config.AutoRenew!.Lifetime).ToString());
     }
 

@@ -1,5 +1,7 @@
 using System.Runtime.InteropServices;
+using Consul.Fast.Daemon.Agent;
 using Consul.Fast.Daemon.Agent.Certificates;
+using Consul.Fast.Daemon.Agent.Certificates.Renewal;
 using Consul.Fast.Daemon.AutoJoin;
 using Consul.Fast.Daemon.Cli;
 using Consul.Fast.Daemon.Config;
@@ -17,16 +19,21 @@ namespace Consul.Fast.Daemon.Host;
 /// <summary>Runs an agent until it is stopped.</summary>
 internal sealed class AgentCommand : ICommand
 {
+    private const int StandardOutput = 1, StandardError = 2;
+
     private readonly AgentProcessFactory _factory;
     private readonly FlagSet _flagSet = new();
     private readonly AgentFlags _flags;
     private readonly Flag<bool> _demo;
+    private readonly Flag<bool> _validate;
 
     public AgentCommand(AgentProcessFactory factory)
     {
         _factory = factory;
         _flags = new AgentFlags(_flagSet);
         _demo = _flagSet.Bool("demo", "Starts with sample services, health checks, keys and intentions. Requires -dev.");
+        _validate = _flagSet.Bool(
+            "validate", "Checks whether the agent could start on this host with these flags, variables and files, and exits.");
     }
 
     public string Name => "agent";
@@ -58,7 +65,10 @@ internal sealed class AgentCommand : ICommand
                 return Reject(context, "-demo requires -dev");
             LoadedConfig loaded = ConfigLoader.Load(Input(), environment);
             if (_demo.Value && DemoData.Check(loaded.Config) is { } unsuitable) return Reject(context, unsuitable);
-            await using AgentLogging logging = AgentLogging.Create(loaded.Config.Logging, context.RawOut);
+            if (_validate.Value) return Validate(loaded.Config, context);
+            await using AgentLogging logging = AgentLogging.Create(
+                loaded.Config.Logging, context.RawOut, isJournal: SystemdService.IsJournal(StandardOutput, context.Environment));
+            using ITimer readiness = SystemdService.LimitStartWait(context.Environment, TimeProvider.System);
             return await RunAsync(loaded, logging, environment, context);
         }
         catch (ConfigException e)
@@ -105,6 +115,7 @@ internal sealed class AgentCommand : ICommand
                 ConfigFiles = [.. new EnvironmentSource(environment.Variables).ConfigFiles(), .. _flags.ConfigFiles],
                 AutoConfig = servers,
                 StopExitCode = stopExitCode,
+                Runtime = RuntimeDirectory.Find(context.Environment, logger),
                 Demo = _demo.Value,
             };
             exitCode = await RunAsync(process, signals, logger, error, context.Cancellation);
@@ -170,5 +181,22 @@ internal sealed class AgentCommand : ICommand
         foreach (string warning in loaded.Warnings.Concat(EffectNotes.Describe(loaded))) logger.ConfigWarning(warning);
     }
 
-    private static int Reject(CommandContext context, string message) => context.Fail($"==> {message}");
+    /// <summary>Unlike the <c>validate</c> command, this also requires the TLS files and the data directory to be usable.</summary>
+    /// <exception cref="ConfigException">The agent could not start.</exception>
+    private static int Validate(AgentConfig config, CommandContext context)
+    {
+        StartupChecks.Check(config);
+        if (CredentialStore.Check(config) is { } unusable) throw new ConfigException(unusable);
+        string[] errors = [.. StartupChecks.DryRun(config), .. ConfigPreflight.Run(config).Errors];
+        if (errors.Length > 0) throw new ConfigException(ErrorList.Format(errors));
+        context.Out.WriteLine("Configuration is valid!");
+        return ExitCode.Success;
+    }
+
+    private static int Reject(CommandContext context, string message)
+    {
+        string text = $"==> {message}";
+        bool isJournal = SystemdService.IsJournal(StandardError, context.Environment);
+        return context.Fail(isJournal ? JournalPriority.Format(LogLevel.Error, text) : text);
+    }
 }

@@ -67,6 +67,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
     private readonly Lazy<Task> _leave;
     private volatile AgentConfig _config;
     private volatile bool _hasStartedWatches;
+    private volatile string? _reloadError;
 
     /// <exception cref="IOException">The data directory cannot be opened; the message is for the user.</exception>
     public AgentProcess(AgentProcessContext context)
@@ -164,12 +165,49 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         _certificate?.Start();
         _trust?.Start();
         if (_config.Node.AutoReload)
-            _files = new ConfigWatch(_context.ConfigFiles, ((IAgentControl)this).ReloadAsync, _context.Time, _logger);
+            _files = new ConfigWatch(_context.ConfigFiles, ReloadAsync, _context.Time, _logger);
     }
 
-    public async Task<string?> ReloadAsync(AgentConfig config)
+    public async Task<string?> ReloadAsync()
     {
         await _reloading.WaitAsync();
+        try
+        {
+            return _reloadError = await ApplyAsync(await ConfigFileQueue.Shared.RunAsync(_context.ReadConfig));
+        }
+        catch (ConfigException e)
+        {
+            return _reloadError = e.Message;
+        }
+        finally
+        {
+            _reloading.Release();
+        }
+    }
+
+    public Task LeaveAsync() => _leave.Value;
+
+    async Task<string?> IAgentControl.LeaveAsync()
+    {
+        await LeaveAsync();
+        _ended.TrySetResult(Cli.ExitCode.Success);
+        return null;
+    }
+
+    Task<string?> IAgentControl.JoinAsync(string address, bool wan, CancellationToken cancellation) =>
+        _join.JoinAsync(address, wan, cancellation);
+
+    Task<string?> IAgentControl.ForceLeaveAsync(string node, bool prune, bool wan) => _pools.ForceLeaveAsync(node, prune, wan);
+
+    async Task<CoordinatePoint?> IAgentControl.GetCoordinateAsync() => await _pools.Lan.CoordinateAsync() is { } coordinate
+        ? new CoordinatePoint(coordinate.Vec, coordinate.Error, coordinate.Adjustment, coordinate.Height) : null;
+
+    async Task<IReadOnlyList<StatGroup>> IAgentControl.StatsAsync() =>
+        [.. _role.GetStats(), .. await _pools.StatsAsync(), .. SettingStats.Get(_config, _reloadError), .. _join.GetStats()];
+
+    /// <summary>Applies the reloadable settings, or returns the error and changes nothing.</summary>
+    private async Task<string?> ApplyAsync(AgentConfig config)
+    {
         try
         {
             IReadOnlyList<WatchDefinition> watches = AgentWatches.Read(config);
@@ -196,43 +234,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         {
             return $"Failed reloading watches: {e.Message}";
         }
-        finally
-        {
-            _reloading.Release();
-        }
     }
-
-    public Task LeaveAsync() => _leave.Value;
-
-    async Task<string?> IAgentControl.ReloadAsync()
-    {
-        try
-        {
-            return await ReloadAsync(await ConfigFileQueue.Shared.RunAsync(_context.ReadConfig));
-        }
-        catch (ConfigException e)
-        {
-            return e.Message;
-        }
-    }
-
-    async Task<string?> IAgentControl.LeaveAsync()
-    {
-        await LeaveAsync();
-        _ended.TrySetResult(Cli.ExitCode.Success);
-        return null;
-    }
-
-    Task<string?> IAgentControl.JoinAsync(string address, bool wan, CancellationToken cancellation) =>
-        _join.JoinAsync(address, wan, cancellation);
-
-    Task<string?> IAgentControl.ForceLeaveAsync(string node, bool prune, bool wan) => _pools.ForceLeaveAsync(node, prune, wan);
-
-    async Task<CoordinatePoint?> IAgentControl.GetCoordinateAsync() => await _pools.Lan.CoordinateAsync() is { } coordinate
-        ? new CoordinatePoint(coordinate.Vec, coordinate.Error, coordinate.Adjustment, coordinate.Height) : null;
-
-    async Task<IReadOnlyList<StatGroup>> IAgentControl.StatsAsync() =>
-        [.. _role.GetStats(), .. await _pools.StatsAsync(), .. SettingStats.Get(_config), .. _join.GetStats()];
 
     /// <summary>Restores the TLS settings after a later step of a reload has failed, and returns the error to report.</summary>
     private async Task<string> RollBackTlsAsync(string error) =>

@@ -32,6 +32,8 @@ internal sealed record AgentProcessContext(
     /// <summary>The exit code when a signal stops the agent without a leave. See <see cref="SystemdService"/>.</summary>
     public int StopExitCode { get; init; } = Cli.ExitCode.Error;
 
+    public RuntimeDirectory Runtime { get; init; } = RuntimeDirectory.None;
+
     /// <summary>Whether the agent starts with <see cref="DemoData"/>.</summary>
     public bool Demo { get; init; }
 

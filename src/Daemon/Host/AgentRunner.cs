@@ -1,8 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Threading.Channels;
 using Consul.Fast.Daemon.Agent.Memory;
-using Consul.Fast.Daemon.Config;
-using Consul.Fast.Daemon.Files;
 using Consul.Fast.Net.Platform;
 using Microsoft.Extensions.Logging;
 
@@ -75,16 +73,10 @@ internal sealed class AgentRunner(
 
     private async Task ReloadAsync()
     {
-        try
-        {
-            _logger.Reloading();
-            AgentConfig config = await ConfigFileQueue.Shared.RunAsync(context.ReadConfig);
-            if (await process.ReloadAsync(config) is { } rejection) _logger.ReloadFailed(rejection);
-        }
-        catch (ConfigException e)
-        {
-            _logger.ReloadFailed(e.Message);
-        }
+        _logger.Reloading();
+        string? rejection = await process.ReloadAsync();
+        if (rejection is not null) _logger.ReloadFailed(rejection);
+        await context.Runtime.ReportReloadAsync(rejection);
     }
 
     private async Task<int> LeaveAsync()

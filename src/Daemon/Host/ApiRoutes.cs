@@ -60,7 +60,7 @@ internal static class ApiRoutes
         new AgentConnectEndpoint(caches.Cache, caches.Leaves).Map(routes);
         new SnapshotEndpoint(services.Snapshots).Map(routes);
         new AgentEndpoint(agent, tokens, control, config, context.Metrics, context.Logging, authorization, context.Time).Map(routes);
-        new AgentIssuerEndpoint(credentials).Map(routes);
+        new AgentIssuerEndpoint(credentials, context.Time).Map(routes);
         new DnsAccessEndpoint(tokens, authorization).Map(routes);
         UnsupportedEndpoint.Map(routes);
         new AgentTopEndpoint(routes.Sampler, authorization).Map(routes);

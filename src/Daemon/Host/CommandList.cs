@@ -45,6 +45,7 @@ internal static class CommandList
         new InitCommand(),
         new InitRenewCommand(),
         new InitRotateCaCommand(),
+        new InitRotateTokenCommand(),
         new InitAddCommand(),
         new InitFederateCommand(),
         new InitRebuildCommand(),
@@ -160,6 +161,7 @@ internal static class CommandList
         Group(
             "connect ca", "Interact with the Consul Connect Certificate Authority (CA)", "The mesh's certificate authority."),
         new ConnectCaGetConfigCommand(),
+        new ConnectCaRotateCommand(),
         new ConnectCaSetConfigCommand(),
         new ConnectEnvoyCommand(),
         new ConnectExposeCommand(),

@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Files;
 using Consul.Fast.Net;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Platform;
@@ -11,7 +12,7 @@ internal static class DataDirectory
     private const UnixFileMode Mode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute
         | UnixFileMode.GroupRead | UnixFileMode.GroupExecute | UnixFileMode.OtherRead | UnixFileMode.OtherExecute;
 
-    /// <summary>Creates the directory if it is missing, and verifies that it is writable.</summary>
+    /// <summary>Creates the directory if it is missing, verifies that it is writable, and cleans up after a crash.</summary>
     /// <exception cref="ConfigException">The directory is unusable; the message includes its path.</exception>
     public static void Prepare(string path)
     {
@@ -24,6 +25,7 @@ internal static class DataDirectory
             string probe = Path.Combine(path, $".write-{Environment.ProcessId}.tmp");
             File.WriteAllBytes(probe, []);
             File.Delete(probe);
+            AtomicFile.DeleteLeftovers(path, depth: 1);
         }
         catch (Exception e) when (GoErrors.IsFileError(e))
         {

@@ -15,9 +15,9 @@ internal interface IAgentProcess : IAsyncDisposable
     /// <exception cref="ConfigException">A configured definition cannot be registered.</exception>
     Task StartAsync(CancellationToken cancellation);
 
-    /// <summary>Applies the reloadable settings of a new configuration.</summary>
+    /// <summary>Reads the configuration again, and applies its reloadable settings.</summary>
     /// <returns>Null on success. Otherwise the error, and the old configuration stays in effect.</returns>
-    Task<string?> ReloadAsync(AgentConfig config);
+    Task<string?> ReloadAsync();
 
     /// <summary>Leaves the cluster gracefully. The agent keeps running until it is disposed.</summary>
     Task LeaveAsync();

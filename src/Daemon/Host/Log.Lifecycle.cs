@@ -91,4 +91,7 @@ internal static partial class LogLifecycle
 
     [LoggerMessage(5320, LogLevel.Information, "Configuration files have changed, reloading")]
     public static partial void ConfigFilesChanged(this ILogger logger);
+
+    [LoggerMessage(6460, LogLevel.Warning, "failed to write to the runtime directory: path={Path} error={Error}")]
+    public static partial void RuntimeFileNotWritten(this ILogger logger, string path, string error);
 }

@@ -7,6 +7,7 @@ using Consul.Fast.Daemon.Dns;
 using Consul.Fast.Daemon.Login;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Server;
+using Consul.Fast.Daemon.Server.Admission;
 using Consul.Fast.Daemon.Telemetry.Logging;
 using Consul.Fast.Daemon.Telemetry.Metrics;
 using Consul.Fast.Daemon.Watch;
@@ -34,7 +35,7 @@ internal static class StartupChecks
         _ = AgentTls.Load(config, NullLogger.Instance);
         if (!config.Server.Enabled) return;
         ServerStorage.CheckOwner(config);
-        LastSeenFile.Check(config, DateTimeOffset.UtcNow);
+        LastSeenFile.Check(config, TimeProvider.System);
     }
 
     /// <summary>Runs the checks of startup and of the agent's components, without creating files or opening sockets.</summary>

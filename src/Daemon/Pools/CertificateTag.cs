@@ -4,13 +4,14 @@ namespace Consul.Fast.Daemon.Pools;
 
 /// <summary>
 /// The state of an agent's TLS certificates, as it announces them in gossip, which keeps working when TLS fails. Times are in seconds since
-/// the Unix epoch. The tag has the four values in hexadecimal, separated by commas.
+/// the Unix epoch. The tag has the five values in hexadecimal, separated by commas.
 /// </summary>
 /// <param name="Expiry">The earliest expiry of the agent's own certificates.</param>
 /// <param name="CaExpiry">The earliest expiry of their intermediates and CAs; 0 if the agent trusts no CA that issued them.</param>
 /// <param name="CaId">Identifies the key of the CA that issued the RPC certificate; empty if it is unknown.</param>
 /// <param name="RenewalDue">When the certificate should have renewed itself; 0 if the operator renews it.</param>
-internal readonly record struct CertificateTag(long Expiry, long CaExpiry, string CaId, long RenewalDue)
+/// <param name="Start">When the certificates and their CAs are all valid; 0 if the agent's version does not announce it.</param>
+internal readonly record struct CertificateTag(long Expiry, long CaExpiry, string CaId, long RenewalDue, long Start = 0)
 {
     public const string Key = "cert";
 
@@ -21,14 +22,16 @@ internal readonly record struct CertificateTag(long Expiry, long CaExpiry, strin
     {
         tag = default;
         // A later version may append values.
-        if (text?.Split(',') is not [string first, string second, string caId, string third, ..]) return false;
+        if (text?.Split(',') is not [string first, string second, string caId, string third, .. string[] more]) return false;
         if (!TryParseTime(first, out long expiry) || !TryParseTime(second, out long caExpiry) || !TryParseTime(third, out long due))
             return false;
-        tag = new CertificateTag(expiry, caExpiry, caId, due);
+        long start = more is [string fourth, ..] && TryParseTime(fourth, out long seconds) ? seconds : 0;
+        tag = new CertificateTag(expiry, caExpiry, caId, due, start);
         return true;
     }
 
-    public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Expiry:x},{CaExpiry:x},{CaId},{RenewalDue:x}");
+    public override string ToString() =>
+        string.Create(CultureInfo.InvariantCulture, $"{Expiry:x},{CaExpiry:x},{CaId},{RenewalDue:x},{Start:x}");
 
     private static bool TryParseTime(string text, out long seconds) =>
         long.TryParse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out seconds) && seconds is >= 0 and <= MaxTime;

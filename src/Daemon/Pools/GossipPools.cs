@@ -54,6 +54,8 @@ internal sealed class GossipPools : IAsyncDisposable
         LanEvents.UserEventFired += Announcements.OnUserEvent;
         _unconfirmedKey = KeyringPaths.AreUsed(config) ? new UnconfirmedKey(config, _logger) : null;
         LanEvents.MemberChanged += change => ConfirmKey(change, _lan);
+        LastServers = new LastKnownServers(config, _lan, _border, _logger);
+        LanEvents.MemberChanged += LastServers.OnMemberEvent;
         if (!config.Server.Enabled || config.Addresses.SerfWanBind is null) return;
         _wan = new LocalPool(LocalMember.CreateWan(config, self), _wanKeys?.Keys, wanBorder);
         _flooder = new WanFlooder(_lan, _wan, config.Node.Datacenter, time, _logger);
@@ -70,6 +72,8 @@ internal sealed class GossipPools : IAsyncDisposable
 
     /// <summary>This server's cluster identity, which is announced in both pools as soon as it is known.</summary>
     public ClusterIdentity Cluster { get; }
+
+    public LastKnownServers LastServers { get; }
 
     public PoolEvents LanEvents { get; }
 
@@ -258,6 +262,7 @@ internal sealed class GossipPools : IAsyncDisposable
         }
 
         await Cluster.Known.Flushed;
+        await LastServers.Flushed;
         if (_unconfirmedKey is not null) await _unconfirmedKey.Flushed;
     }
 

@@ -80,6 +80,9 @@ internal static partial class PoolLog
         "ignoring a server that has the cluster ID from before \"operator raft recover\": server={Server} cluster={Cluster}")]
     public static partial void AbandonedServer(ILogger logger, string server, string cluster);
 
+    [LoggerMessage(6459, LogLevel.Error, "failed to save the last known servers: path={Path} error={Error}")]
+    public static partial void LastServersNotSaved(ILogger logger, string path, string error);
+
     [LoggerMessage(5723, LogLevel.Error, "failed to save the known cluster IDs: path={Path} error={Error}")]
     public static partial void KnownClustersNotSaved(ILogger logger, string path, string error);
 

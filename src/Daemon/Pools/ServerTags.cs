@@ -31,6 +31,9 @@ internal sealed record ServerTags
     /// <summary>The tag that holds <see cref="RestoreChecksum"/>.</summary>
     public const string RestoreTag = "cf_restore";
 
+    /// <summary>The tag that holds <see cref="LastSeen"/>, in seconds since the Unix epoch.</summary>
+    public const string LastSeenTag = "cf_seen";
+
     /// <summary>The state level of the first release that has the Vault CA provider.</summary>
     public const int VaultLevel = 3;
 
@@ -119,6 +122,9 @@ internal sealed record ServerTags
     /// <summary>The checksum of the snapshot that the server was started to restore; empty if it had Raft data or no snapshot.</summary>
     public string RestoreChecksum { get; init; } = "";
 
+    /// <summary>When the server last ran; null unless it has been stopped for a long time and has had no leader since.</summary>
+    public DateTimeOffset? LastSeen { get; init; }
+
     /// <summary>The address for sending RPCs to the server.</summary>
     public RpcServerAddress RpcAddress => new(Datacenter, ShortName, Address, Version);
 
@@ -167,6 +173,8 @@ internal sealed record ServerTags
             KnowsIntentionEntries = Has(member, "ft_si"),
             KnowsFederationStates = Has(member, "ft_fs"),
             RestoreChecksum = member.Tag(RestoreTag),
+            LastSeen = uint.TryParse(member.Tag(LastSeenTag), CultureInfo.InvariantCulture, out uint seen)
+                ? DateTimeOffset.FromUnixTimeSeconds(seen) : null,
         };
         return true;
     }

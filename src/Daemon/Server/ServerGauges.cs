@@ -120,7 +120,10 @@ internal sealed class ServerGauges : IDisposable
         foreach ((string kind, UsageGauge gauge) in _configEntries) gauge.Record(state.ConfigEntries(kind, watches: null).Value.Count);
         _clients.Record(_members.Members.Count(static member => IsAlive(member, "node")));
         _servers.Record(_members.Members.Servers.Count(static member => IsAlive(member, "consul")));
-        _certificates.Report(_members.Members, _server.Time.GetUtcNow());
+        DateTimeOffset now = _server.Time.GetUtcNow();
+        _certificates.Report(_members.Members, now);
+        _certificates.ReportGateways(
+            state.ConfigEntries(ConfigEntryKinds.InlineCertificate, watches: null).Value.OfType<InlineCertificateConfigEntry>(), now);
     }
 
     /// <summary>Reports nothing until a history rule exists.</summary>

@@ -69,7 +69,6 @@ internal sealed class ServerNode : IAgentRole
     private readonly RpcPort _port;
     private readonly ServerGauges _gauges;
     private readonly DiskGauges _diskGauges;
-    private readonly LastSeenFile _lastSeen;
     private readonly LeaveSequence _leave;
     private readonly Bootstrapper? _bootstrapper;
     private DeferredBootstrap? _deferred;
@@ -120,7 +119,6 @@ internal sealed class ServerNode : IAgentRole
         _port = new RpcPort(config, registry, insecure, routed.Others.Snapshots, raft, grpc, tls, timers, metrics, loggers);
         _gauges = new ServerGauges(server, leadership.Sessions, lan, raft.Storage.Log, metrics);
         _diskGauges = new DiskGauges(config.Node.DevMode ? "" : config.Node.DataDir, metrics, time);
-        _lastSeen = new LastSeenFile(config, time, server.Logger);
         _leave = new LeaveSequence(raft.Node, network.Servers, config.Node.Id, time, server.Logger);
         _bootstrapper = CreateBootstrapper(server);
     }
@@ -185,6 +183,7 @@ internal sealed class ServerNode : IAgentRole
         pools.WanEvents.MemberChanged += OnWanEvent;
         _leadership.Loop.Elected += pools.AnnounceLeader;
         LevelReached += pools.AnnounceLevel;
+        _leadership.Absence.AnnounceIn(pools);
     }
 
     /// <summary>Verifies the snapshot of <c>-restore</c>, if this server is going to use it, and then opens the RPC port.</summary>
@@ -214,6 +213,7 @@ internal sealed class ServerNode : IAgentRole
 
         _deferred?.Start(firstJoin);
         _leadership.Guard.Start();
+        _leadership.Absence.Start(firstJoin);
         _schedule.Start();
         _peering.Start();
     }
@@ -308,7 +308,7 @@ internal sealed class ServerNode : IAgentRole
         await Network.Pool.DisposeAsync();
         _gauges.Dispose();
         _diskGauges.Dispose();
-        await _lastSeen.DisposeAsync();
+        await _leadership.Absence.DisposeAsync();
         await _coordinates.DisposeAsync();
         if (_bootstrapper is not null) await _bootstrapper.DisposeAsync();
         if (_deferred is not null) await _deferred.DisposeAsync();

@@ -11,6 +11,9 @@ public interface IProcessCalls
     /// <summary>Returns false if standard output is known to be a pipe that its reader has closed, as <c>head</c> does.</summary>
     bool IsOutputRead();
 
+    /// <summary>Returns whether a file descriptor is known to be the socket with this inode number.</summary>
+    bool IsSocket(int descriptor, string inode);
+
     /// <summary>Restores the default action of a signal that the parent process ignored, where that is possible.</summary>
     void StopIgnoring(PosixSignal signal);
 

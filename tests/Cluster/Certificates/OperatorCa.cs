@@ -16,8 +16,10 @@ internal sealed class OperatorCa : IDisposable
     public OperatorCa(VirtualCluster cluster, string name)
     {
         _directory = Directory.CreateDirectory(Path.Combine(cluster.Directory, name)).FullName;
-        File.WriteAllText(Path.Combine(_directory, ClusterCa.CaName), CertificateChains.ToPem(_ca.Trusted));
+        File.WriteAllText(CaFile, CertificateChains.ToPem(_ca.Trusted));
     }
+
+    public string CaFile => Path.Combine(_directory, ClusterCa.CaName);
 
     public CaHistory History => _ca.History!;
 

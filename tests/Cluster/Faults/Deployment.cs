@@ -20,7 +20,10 @@ internal sealed class Deployment : IDisposable
     /// <summary>A catalog node without an agent, whose sessions and services no failure detector removes.</summary>
     public const string ExternalNode = "external";
 
-    public Deployment(VirtualCluster cluster, FakeVault vault)
+    /// <param name="hasDefaults">
+    /// Whether certificates and downtimes have the limits of a cluster from <c>init</c>. Otherwise certificates last two minutes.
+    /// </param>
+    public Deployment(VirtualCluster cluster, FakeVault vault, bool hasDefaults = false)
     {
         (Cluster, Vault) = (cluster, vault);
         Voters = [.. Enumerable.Range(1, 3).Select(i => cluster.Add($"server-{i}", "-server", "-bootstrap-expect=3"))];
@@ -33,7 +36,8 @@ internal sealed class Deployment : IDisposable
         AbsentClient = cluster.Add("absent");
         Ca = new OperatorCa(cluster, "admin");
         Configure([.. Agents, AbsentClient], Ca);
-        foreach (ClusterAgent server in Servers.Append(Secondary)) server.Flags.Add("""-hcl=auto_renew { lifetime = "2m" }""");
+        foreach (ClusterAgent server in Servers.Append(Secondary))
+            server.Flags.Add(hasDefaults ? "-hcl=api_version = \"1.21\"" : """-hcl=auto_renew { lifetime = "2m" }""");
         using var partnerCa = new OperatorCa(cluster, "partner-admin");
         Configure(Partners, partnerCa);
     }
@@ -68,10 +72,12 @@ internal sealed class Deployment : IDisposable
     /// <summary>The state level that the operator has chosen.</summary>
     public int Level { get; set; }
 
-    /// <summary>Starts the agents. <see cref="AbsentClient"/> runs only until it has a short-lived certificate.</summary>
-    public async Task StartAsync()
+    public Task StartAsync() => Task.WhenAll(Agents.Select(agent => agent.StartAsync()).Append(Vault.StartAsync()));
+
+    /// <summary>Runs <see cref="AbsentClient"/> until it has a short-lived certificate.</summary>
+    public async Task PrepareAbsentClientAsync()
     {
-        await Task.WhenAll(Agents.Append(AbsentClient).Select(agent => agent.StartAsync()).Append(Vault.StartAsync()));
+        await AbsentClient.StartAsync();
         await Cluster.UntilLoggedAsync(AbsentClient, "renewed the agent's certificate");
         await AbsentClient.KillAsync();
     }

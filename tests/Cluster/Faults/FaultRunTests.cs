@@ -12,42 +12,65 @@ public sealed class FaultRunTests(ITestOutputHelper output)
 {
     private const int DefaultSeed = 1;
 
+    private delegate Task Rounds(Deployment deployment, RunHistory history, Random random, int seed);
+
     [Fact]
     [Trait("Suite", "Long")]
-    public async Task Cluster_keeps_its_guarantees_under_random_faults()
+    public Task Cluster_keeps_its_guarantees_under_random_faults() => RunSeedsAsync(hasDefaults: false, RunFaultsAsync);
+
+    [Fact]
+    [Trait("Suite", "Long")]
+    public Task Cluster_with_default_lifetimes_outlasts_wrong_clocks_and_downtimes() => RunSeedsAsync(hasDefaults: true, RunCalendarAsync);
+
+    private static int? ReadSetting(string name) =>
+        Environment.GetEnvironmentVariable(name) is { Length: > 0 } text ? int.Parse(text, CultureInfo.InvariantCulture) : null;
+
+    private static async Task RunFaultsAsync(Deployment deployment, RunHistory history, Random random, int seed)
+    {
+        await deployment.PrepareAbsentClientAsync();
+        int number = 0;
+        foreach (Fault[] faults in FaultSchedule.Draw(random))
+        {
+            using var round = new Round(deployment, history, number++, faults, random.Next());
+            await round.RunAsync(FaultSchedule.CreateWorkloads(round, turn: seed + number));
+        }
+
+        using var last = new Round(deployment, history, number, FaultSchedule.CreateMeshFaults(), random.Next());
+        await last.RunAsync([.. FaultSchedule.CreateMeshWorkloads(last), new PeeringWorkload(last), new ReturningClientWorkload(last)]);
+    }
+
+    private static async Task RunCalendarAsync(Deployment deployment, RunHistory history, Random random, int seed)
+    {
+        int number = 0;
+        foreach (Fault fault in FaultSchedule.DrawCalendar(random))
+        {
+            using var round = new Round(deployment, history, number++, [fault], random.Next());
+            await round.RunAsync(FaultSchedule.CreateCalendarWorkloads(round));
+        }
+    }
+
+    private async Task RunSeedsAsync(bool hasDefaults, Rounds rounds)
     {
         int? minutes = ReadSetting("CONSUL_FAST_FAULT_MINUTES");
         int seed = ReadSetting("CONSUL_FAST_FAULT_SEED") ?? (minutes is null ? DefaultSeed : Random.Shared.Next(1_000_000_000));
         var elapsed = Stopwatch.StartNew();
         do
         {
-            await VirtualCluster.RunAsync(seed, cluster => RunAsync(cluster, seed));
+            await VirtualCluster.RunAsync(seed, cluster => RunAsync(cluster, seed, hasDefaults, rounds));
             seed++;
         }
         while (elapsed.Elapsed.TotalMinutes < minutes);
     }
 
-    private static int? ReadSetting(string name) =>
-        Environment.GetEnvironmentVariable(name) is { Length: > 0 } text ? int.Parse(text, CultureInfo.InvariantCulture) : null;
-
-    private async Task RunAsync(VirtualCluster cluster, int seed)
+    private async Task RunAsync(VirtualCluster cluster, int seed, bool hasDefaults, Rounds rounds)
     {
-        var random = new Random(seed);
         await using var vault = new FakeVault(cluster);
-        using var deployment = new Deployment(cluster, vault);
+        using var deployment = new Deployment(cluster, vault, hasDefaults);
         var history = new RunHistory(cluster.Time);
         try
         {
             await deployment.StartAsync();
-            int number = 0;
-            foreach (Fault[] faults in FaultSchedule.Draw(random))
-            {
-                using var round = new Round(deployment, history, number++, faults, random.Next());
-                await round.RunAsync(FaultSchedule.CreateWorkloads(round, turn: seed + number));
-            }
-
-            using var last = new Round(deployment, history, number, FaultSchedule.CreateMeshFaults(), random.Next());
-            await last.RunAsync([.. FaultSchedule.CreateMeshWorkloads(last), new PeeringWorkload(last), new ReturningClientWorkload(last)]);
+            await rounds(deployment, history, new Random(seed), seed);
         }
         catch (Exception ex)
         {

@@ -61,6 +61,18 @@ internal static class FaultSchedule
         return rounds;
     }
 
+    /// <summary>Returns the fault of each round with default lifetimes. The first ones reach the state level of peerings.</summary>
+    public static List<Fault> DrawCalendar(Random random) =>
+    [
+        new RaiseLevel(), new RaiseLevel(),
+        .. Shuffle(
+            random, new StepClocks(1, isEveryHost: true), new StepClocks(1, isEveryHost: false), new StepClocks(-1, random.Next(2) == 0),
+            new LongDowntime()),
+    ];
+
+    public static Workload[] CreateCalendarWorkloads(Round round) => round.InitialLevel < 3 ? [new ReplicationWorkload(round)]
+        : [new RegisterWorkload(round), new ReplicationWorkload(round), new PeeringWorkload(round), new ValidityWorkload(round)];
+
     private static List<Fault> Shuffle(Random random, params Fault[] faults)
     {
         random.Shuffle(faults);

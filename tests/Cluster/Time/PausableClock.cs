@@ -1,7 +1,8 @@
 namespace Consul.Fast.Cluster.Tests;
 
 /// <summary>One agent's view of a clock. As in a stopped process, time passes during a pause, and timers fire when it ends.</summary>
-internal sealed class PausableClock(TimeProvider clock) : TimeProvider
+/// <param name="offset">Returns how far the agent's wall clock is ahead. Timers do not follow it.</param>
+internal sealed class PausableClock(TimeProvider clock, Func<TimeSpan>? offset = null) : TimeProvider
 {
     private readonly Lock _gate = new();
     private HashSet<Action>? _held;
@@ -10,7 +11,7 @@ internal sealed class PausableClock(TimeProvider clock) : TimeProvider
 
     public override long GetTimestamp() => clock.GetTimestamp();
 
-    public override DateTimeOffset GetUtcNow() => clock.GetUtcNow();
+    public override DateTimeOffset GetUtcNow() => clock.GetUtcNow() + (offset?.Invoke() ?? TimeSpan.Zero);
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {

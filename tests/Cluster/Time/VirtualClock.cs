@@ -19,6 +19,7 @@ internal sealed partial class VirtualClock : TimeProvider
     private readonly SortedSet<VirtualTimer> _timers = new(Comparer<VirtualTimer>.Create(static (a, b) => a.Order.CompareTo(b.Order)));
     private readonly DateTimeOffset _start = DateTimeOffset.UtcNow;
     private long _elapsedTicks;
+    private long _skippedTicks;
     private long _scheduled;
 
     public TimeSpan Elapsed => TimeSpan.FromTicks(Volatile.Read(ref _elapsedTicks));
@@ -27,7 +28,10 @@ internal sealed partial class VirtualClock : TimeProvider
 
     public override long GetTimestamp() => _start.UtcTicks + Elapsed.Ticks;
 
-    public override DateTimeOffset GetUtcNow() => _start + Elapsed;
+    public override DateTimeOffset GetUtcNow() => _start + Elapsed + TimeSpan.FromTicks(Volatile.Read(ref _skippedTicks));
+
+    /// <summary>Advances only the wall clock.</summary>
+    public void Skip(TimeSpan time) => Interlocked.Add(ref _skippedTicks, time.Ticks);
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {

@@ -1,6 +1,9 @@
+using System.Net;
+using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
 using Consul.Fast.Daemon.AutoJoin;
 using Consul.Fast.Daemon.AutoJoin.Providers;
+using Consul.Fast.Net.Tests.Tls;
 
 namespace Consul.Fast.Daemon.Tests.AutoJoin;
 
@@ -53,6 +56,23 @@ public sealed class AwsProviderTests : IDisposable
     }
 
     /// <summary>The expected signature comes from botocore.</summary>
+    [Fact]
+    public async Task CA_bundle_replaces_the_CAs_of_the_system()
+    {
+        using var ca = new TestCa();
+        var names = new SubjectAlternativeNameBuilder();
+        names.AddIpAddress(IPAddress.Loopback);
+        using var secured = new MockCloud(ca.Issue("ec2", [], more: [names.Build()]));
+        secured.On(Api, Instances);
+        string entry = $"{WithKeys} endpoint={secured.Url}";
+        Assert.Contains("unknown authority", await _fixture.FailAsync(entry), StringComparison.Ordinal);
+
+        _fixture.Variables["AWS_CA_BUNDLE"] = _fixture.WriteFile("bundle.pem", "");
+        Assert.Equal("discover-aws: AWS_CA_BUNDLE contains no certificate", await _fixture.FailAsync(entry));
+        _fixture.WriteFile("bundle.pem", ca.Pem);
+        Assert.Equal(["127.0.0.2", "127.0.0.3"], await _fixture.DiscoverAsync(entry));
+    }
+
     [Fact]
     public void Signature_matches_the_reference()
     {

@@ -16,7 +16,6 @@ public sealed class AgentRunnerTests : IDisposable
     private readonly Channel<PosixSignal> _signals = Channel.CreateUnbounded<PosixSignal>();
     private readonly FakeProcess _process = new();
     private readonly MemoryStream _output = new();
-    private Func<AgentConfig> _readConfig = static () => new AgentConfig();
     private int _stopExitCode = 1;
 
     public void Dispose() => _output.Dispose();
@@ -63,12 +62,10 @@ public sealed class AgentRunnerTests : IDisposable
     }
 
     [Fact]
-    public async Task Sighup_reloads_and_an_invalid_configuration_changes_nothing()
+    public async Task Sighup_reloads_and_a_rejection_is_logged()
     {
-        int reads = 0;
-        _readConfig = () => ++reads == 1 ? new AgentConfig() : throw new ConfigException("bad");
         (_, string log) = await RunAsync(new NodeConfig(), PosixSignal.SIGHUP, PosixSignal.SIGHUP, PosixSignal.SIGTERM);
-        Assert.Equal(1, _process.Reloads);
+        Assert.Equal(2, _process.Reloads);
         Assert.Contains("Reload config failed: error=bad", log, StringComparison.Ordinal);
     }
 
@@ -159,7 +156,7 @@ public sealed class AgentRunnerTests : IDisposable
         {
             logging.Start();
             var config = new AgentConfig { Node = node };
-            var context = new AgentProcessContext(config, logging, new MetricsRegistry(config.Telemetry, "h"), () => _readConfig(), TimeProvider.System);
+            var context = new AgentProcessContext(config, logging, new MetricsRegistry(config.Telemetry, "h"), () => config, TimeProvider.System);
             var runner = new AgentRunner(_process, context with { StopExitCode = _stopExitCode }, _signals.Reader, TextWriter.Null);
             if (_process.Starting is null) _process.Started = () => Send(signals);
             else Send(signals);
@@ -210,11 +207,7 @@ public sealed class AgentRunnerTests : IDisposable
             Started?.Invoke();
         }
 
-        public Task<string?> ReloadAsync(AgentConfig config)
-        {
-            Reloads++;
-            return Task.FromResult<string?>(null);
-        }
+        public Task<string?> ReloadAsync() => Task.FromResult(++Reloads == 1 ? null : "bad");
 
         public Task LeaveAsync()
         {

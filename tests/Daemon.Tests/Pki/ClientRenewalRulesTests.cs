@@ -21,7 +21,9 @@ public sealed class ClientRenewalRulesTests : IDisposable
     [Fact]
     public void Expired_certificate_of_a_retired_CA_is_renewed_with_its_names()
     {
-        X509Certificate2[] expired = Issue(_cluster.Ca, TestClusterCa.Client.CreateNaming(), DateTimeOffset.UtcNow.AddDays(-400));
+        string pem = _cluster.Ca.CreateIssuer(TestClusterCa.Server)
+            .Certify(TestClusterCa.Client.CreateNaming(), _key.PublicKey, DateTimeOffset.UtcNow.AddMinutes(-30), TimeSpan.FromMinutes(1));
+        X509Certificate2[] expired = CertificateChains.Parse(pem, "");
         _cluster.Rotate();
         _cluster.Rotate();
         X509Certificate2[] renewed = Issue(_cluster.Ca, Approve("c1", expired, _key), DateTimeOffset.UtcNow);

@@ -1,9 +1,12 @@
 using System.Net;
 using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Pki;
+using Consul.Fast.Daemon.Pki.Agents;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Server;
 using Consul.Fast.Daemon.Telemetry.Metrics;
 using Consul.Fast.Gossip.Membership;
+using Consul.Fast.Storage.ConfigEntries;
 
 namespace Consul.Fast.Daemon.Tests.Telemetry;
 
@@ -30,6 +33,37 @@ public sealed class CertificateGaugeTests
     }
 
     [Fact]
+    public void Certificates_from_the_future_and_those_of_gateways_are_reported()
+    {
+        var gauges = new CertificateGauges(_metrics);
+        DateTimeOffset now = DateTimeOffset.FromUnixTimeSeconds(100);
+        gauges.Report([CreateMember(new(500, 9000, "a", 200, Start: 101)), CreateMember(new(500, 9000, "a", 200, Start: 100))], now);
+        Assert.Equal(1, ReadGauge("members.tls.cert.not_yet_valid"));
+
+        gauges.ReportGateways([Inline(2), Inline(1), new() { Certificate = "unreadable" }], now);
+        Assert.Equal(TimeSpan.FromDays(1).TotalSeconds, ReadGauge(ExpiryKind.GatewayCertificate.Gauge));
+        gauges.ReportGateways([], now);
+        Assert.Equal(double.NaN, ReadGauge(ExpiryKind.GatewayCertificate.Gauge));
+
+        InlineCertificateConfigEntry Inline(int days) => new() { Certificate = SigningCa.Create("a", Validity.ForDays(now, days), [], "").Certificate };
+    }
+
+    [Fact]
+    public void Each_kind_of_expiry_has_an_alert_and_a_line_in_the_manual()
+    {
+        string rules = File.ReadAllText(Path.Combine(Checkout.Root(), "examples", "prometheus", "alerts.yml"));
+        string[] manual = File.ReadAllLines(Path.Combine(Checkout.Root(), "docs", "reference", "certificates.md"));
+        Assert.All(ExpiryKind.All, kind =>
+        {
+            string metric = kind.Gauge.Length == 0 ? "none" : $"consul_{kind.Gauge.Replace('.', '_').Replace('-', '_')}";
+            string threshold = kind.NoticeDays == 0 ? "<= 0" : $"< {kind.NoticeDays} * 24 * 3600";
+            if (kind.Gauge.Length > 0) Assert.Contains($"expr: min by (datacenter) ({metric}) {threshold}\n", rules, StringComparison.Ordinal);
+            string[] cells = [metric, $"`{kind.Remedy}", kind.NoticeDays == 0 ? "" : $"| {kind.NoticeDays} days"];
+            Assert.Contains(manual, line => cells.All(line.Contains));
+        });
+    }
+
+    [Fact]
     public void Cluster_without_certificates_has_no_gauges()
     {
         new CertificateGauges(_metrics).Report([CreateMember(null)], DateTimeOffset.UnixEpoch);
@@ -40,8 +74,7 @@ public sealed class CertificateGaugeTests
         new("n", IPAddress.Loopback, 8301, tag is null ? [] : [new(CertificateTag.Key, $"{tag}")], status);
 
     private double[] Read() =>
-    [
-        .. from name in (string[])["cert.expiry", "manual_cert.expiry", "ca.expiry", "renewal.overdue"]
-           select _metrics.All().Single(series => series.Name == $"consul.members.tls.{name}").ReadTotals().Gauge,
-    ];
+        [.. ((string[])["cert.expiry", "manual_cert.expiry", "ca.expiry", "renewal.overdue"]).Select(name => ReadGauge($"members.tls.{name}"))];
+
+    private double ReadGauge(string name) => _metrics.All().Single(series => series.Name == $"consul.{name}").ReadTotals().Gauge;
 }

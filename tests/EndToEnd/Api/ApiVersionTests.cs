@@ -53,7 +53,7 @@ public sealed class ApiVersionTests
     [Fact]
     public async Task Server_does_not_start_after_a_long_downtime_until_the_operator_confirms()
     {
-        using Agent agent = await Agent.StartAsync(new AgentOptions { Flags = s_newer });
+        using Agent agent = await Agent.StartAsync(new AgentOptions { Flags = [.. s_newer, "-hcl=server_rejoin_age_max = \"168h\""] });
         string file = Path.Combine(agent.DataDir, "raft", "last-seen");
         (await agent.Api.Put("/v1/kv/k", "v")).Expect(200);
         await Until.True(() => File.Exists(file));

@@ -26,6 +26,12 @@ internal sealed class RenewingCluster : IDisposable
 
     public IPAddress GetAddress(string host) => _addresses[host];
 
+    /// <summary>Returns the path of a file in the host's own configuration directory.</summary>
+    public string GetHostPath(string host, string file) => Path.Combine(_homes[host], file);
+
+    /// <summary>Gives a host a new address, which only its configuration makes it use.</summary>
+    public IPAddress Move(string host) => _addresses[host] = Loopback.PrivateAddress();
+
     public string GetLog(string host) => _agents[host].Output.Text;
 
     /// <param name="hosts">A name that starts with "s" is a server.</param>
@@ -96,6 +102,17 @@ internal sealed class RenewingCluster : IDisposable
             ["CONSUL_HTTP_TOKEN"] = Token,
         },
         _folder, Deadline);
+
+    /// <summary>Runs a command with the variables of <c>env.sh</c>.</summary>
+    public async Task<CommandResult> TryRunWithEnvironmentAsync(params string[] words)
+    {
+        var start = new ProcessStartInfo("bash", ["-c", ". \"$0\" && env", GetPath("admin/env.sh")]) { RedirectStandardOutput = true };
+        using Process shell = Process.Start(start)!;
+        Dictionary<string, string> variables = (await shell.StandardOutput.ReadToEndAsync()).Split('\n')
+            .Where(static line => line.StartsWith("CONSUL_", StringComparison.Ordinal) && !line.StartsWith("CONSUL_FAST", StringComparison.Ordinal))
+            .Select(static line => line.Split('=', 2)).ToDictionary(static pair => pair[0], static pair => pair[1]);
+        return await CommandResult.Create(words, variables, _folder, Deadline);
+    }
 
     public async Task<string> RunAsync(string[] words, string? host = null)
     {

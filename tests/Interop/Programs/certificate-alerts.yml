@@ -12,7 +12,16 @@ tests:
       - { series: 'consul_members_tls_renewal_overdue{datacenter="dc2", instance="c"}', values: 0x10 }
       - { series: 'consul_members_tls_manual_cert_expiry{datacenter="dc1", instance="a"}', values: 518400x10 } # 6 days
       - { series: 'consul_members_tls_manual_cert_expiry{datacenter="dc2", instance="c"}', values: NaN NaN NaN NaN NaN NaN NaN }
+      - { series: 'consul_mesh_active_root_ca_expiry{datacenter="dc1", instance="a"}', values: 7689600x10 }
+      - { series: 'consul_mesh_active_root_ca_expiry{datacenter="dc1", instance="b"}', values: NaN NaN NaN NaN NaN NaN NaN }
     alert_rule_test:
+      - eval_time: 6m
+        alertname: ConsulMeshRootExpiring
+        exp_alerts:
+          - exp_labels: { datacenter: dc1, severity: warning }
+            exp_annotations:
+              summary: The mesh root of datacenter dc1 expires in 89d 0h 0m 0s
+              description: All mesh connections fail once it has expired. Run consul-fast connect ca rotate in the primary datacenter.
       - eval_time: 6m
         alertname: ConsulCAExpiring
         exp_alerts:

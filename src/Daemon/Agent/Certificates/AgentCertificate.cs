@@ -1,6 +1,7 @@
 using System.Net;
 using Consul.Fast.Daemon.Cache;
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Pki.Agents;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Net.Tasks;
@@ -32,7 +33,9 @@ internal sealed class AgentCertificate(
     private ulong _index;
     private ulong _rootsIndex;
 
-    private bool IsOver => tls.Cluster.Certificate is { } used && used.NotAfter.ToUniversalTime() < time.GetUtcNow().UtcDateTime;
+    private bool IsOver => tls.Cluster.Certificate is { } used && Validity.GetExpiry(used) < time.GetUtcNow();
+
+    private bool IsNotValidYet => tls.Cluster.Certificate is { } used && Validity.GetStart(used) > time.GetUtcNow();
 
     /// <inheritdoc cref="Enrollment.FirstAsync"/>
     public async Task EnrollAsync(CancellationToken cancellation)
@@ -80,8 +83,8 @@ internal sealed class AgentCertificate(
     }
 
     /// <summary>
-    /// Renews the certificate through the leaf cache, like a service certificate. Enrolls again if the certificate has expired, or if it
-    /// was restored, because the cluster may have a new CA by now.
+    /// Renews the certificate through the leaf cache, like a service certificate. Enrolls again if the servers may reject the
+    /// certificate: if it is outside its validity, or if it was restored, because the cluster may have a new CA by now.
     /// </summary>
     private async Task RenewAsync(CancellationToken stopping)
     {
@@ -97,11 +100,10 @@ internal sealed class AgentCertificate(
                     _isRestored = false;
                 }
 
-                if (IsOver && (enrolledAt is not { } last || time.GetElapsedTime(last) >= s_step))
+                if ((IsOver || IsNotValidYet) && (enrolledAt is not { } last || time.GetElapsedTime(last) >= s_step))
                 {
                     enrolledAt = time.GetTimestamp();
-                    CertificateLog.Expired(logger);
-                    if (await enrollment.TryAsync(tls.Cluster, knownServer(), stopping) is { } signed) await TakeAsync(signed);
+                    await EnrollAgainAsync(stopping);
                 }
 
                 if (await FollowAsync(stopping) is { } error) CertificateLog.NotRenewed(logger, error);
@@ -114,6 +116,14 @@ internal sealed class AgentCertificate(
 
             loop.Fail();
         }
+    }
+
+    private async Task EnrollAgainAsync(CancellationToken stopping)
+    {
+        if (IsOver) CertificateLog.Expired(logger);
+        if (await enrollment.TryAsync(tls.Cluster, knownServer(), stopping) is not { } signed) return;
+        // If this host's clock is behind, only time makes a certificate valid, and a successor would start even later.
+        if (IsOver || signed.IssuedCert.ValidAfter.ToUtc() < Validity.GetStart(tls.Cluster.Certificate!)) await TakeAsync(signed);
     }
 
     /// <summary>

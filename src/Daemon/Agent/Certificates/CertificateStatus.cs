@@ -8,6 +8,9 @@ namespace Consul.Fast.Daemon.Agent.Certificates;
 /// <param name="Issuers">The intermediates and the CA; empty if the context trusts no CA that issued the certificate.</param>
 internal sealed record CertificateStatus(X509Certificate2 Certificate, X509Certificate2[] Issuers)
 {
+    /// <summary>When the certificate and all its issuers are valid.</summary>
+    public DateTimeOffset Start { get; } = Issuers.Append(Certificate).Max(Validity.GetStart);
+
     public DateTimeOffset Expiry => Validity.GetExpiry(Certificate);
 
     public DateTimeOffset? CaExpiry => Issuers.Length > 0 ? Issuers.Min(Validity.GetExpiry) : null;

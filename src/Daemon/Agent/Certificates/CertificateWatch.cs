@@ -1,5 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using Consul.Fast.Daemon.Files;
+using Consul.Fast.Daemon.Pki;
 using Consul.Fast.Daemon.Pki.Agents;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Net;
@@ -22,14 +23,9 @@ internal sealed class CertificateWatch(AgentTls tls, IMetrics metrics, TimeProvi
     /// </summary>
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(3);
 
-    /// <summary>
-    /// Consul's thresholds: warn when the remaining validity is below both this duration and the given fraction of the certificate's
-    /// lifetime.
-    /// </summary>
-    private static readonly TimeSpan WarningTime = TimeSpan.FromDays(28);
+    /// <summary>As in Consul, a warning also needs the remaining validity to be below this fraction of the lifetime.</summary>
     private const double WarningShare = 0.4;
 
-    private static readonly TimeSpan CaWarningTime = TimeSpan.FromDays(90);
     private static readonly TimeSpan WarningInterval = TimeSpan.FromDays(1);
 
     private readonly TlsContext[] _contexts = tls.Grpc is null ? [tls.Cluster, tls.Https] : [tls.Cluster, tls.Https, tls.Grpc];
@@ -88,12 +84,13 @@ internal sealed class CertificateWatch(AgentTls tls, IMetrics metrics, TimeProvi
     {
         DateTimeOffset now = time.GetUtcNow();
         CertificateStatus? first = null;
-        DateTimeOffset? caExpiry = null;
+        DateTimeOffset? caExpiry = null, start = null;
         for (int i = 0; i < _contexts.Length; i++)
         {
             if ((_statuses[i] = CertificateStatus.Read(_contexts[i], _statuses[i])) is not { } status) continue;
             if (first is null || status.Expiry < first.Expiry) first = status;
             if (caExpiry is null || status.CaExpiry < caExpiry) caExpiry = status.CaExpiry;
+            if (start is null || status.Start > start) start = status.Start;
             Warn(_contexts[i].Settings.CertFile, status, now);
         }
 
@@ -102,7 +99,8 @@ internal sealed class CertificateWatch(AgentTls tls, IMetrics metrics, TimeProvi
         metrics.SetGauge("agent.tls.cert.expiry", Math.Floor((first.Expiry - now).TotalSeconds));
         if (caExpiry is { } end) metrics.SetGauge("agent.tls.ca.expiry", Math.Floor((end - now).TotalSeconds));
         string caId = _statuses[0]?.Issuers is [.., { } ca] ? CertificateChains.GetKeyId(ca) : "";
-        var tag = new CertificateTag(ToSeconds(first.Expiry), ToSeconds(caExpiry), caId, ToSeconds(GetRenewalDeadline(first.Certificate)));
+        var tag = new CertificateTag(
+            ToSeconds(first.Expiry), ToSeconds(caExpiry), caId, ToSeconds(GetRenewalDeadline(first.Certificate)), ToSeconds(start));
         if (tag != _announced) Announce?.Invoke(_announced = tag);
     }
 
@@ -112,21 +110,27 @@ internal sealed class CertificateWatch(AgentTls tls, IMetrics metrics, TimeProvi
     {
         foreach (X509Certificate2 ca in status.Issuers)
         {
-            if (IsWarningDue(ca, CaWarningTime, now)) logger.CaExpires(ca.Subject, ca.NotAfter.ToUniversalTime());
+            if (IsWarningDue(ca, ExpiryKind.AgentCa, now)) logger.CaExpires(ca.Subject, ca.NotAfter.ToUniversalTime());
         }
 
-        if (GetRenewalDeadline(status.Certificate) > now || !IsWarningDue(status.Certificate, WarningTime, now)) return;
+        if (status.Start > now && TryRecordWarning(status.Certificate, now)) logger.CertificateNotValidYet(file, status.Start.UtcDateTime);
+        if (GetRenewalDeadline(status.Certificate) > now || !IsWarningDue(status.Certificate, ExpiryKind.ManualCertificate, now)) return;
         if (status.Expiry > now) logger.CertificateExpiresSoon(file, status.Expiry.UtcDateTime, status.Expiry - now);
         else logger.CertificateExpired(file, status.Expiry.UtcDateTime);
     }
 
-    private bool IsWarningDue(X509Certificate2 certificate, TimeSpan period, DateTimeOffset now)
+    private bool IsWarningDue(X509Certificate2 certificate, ExpiryKind kind, DateTimeOffset now)
     {
         TimeSpan share = (certificate.NotAfter - certificate.NotBefore) * WarningShare;
-        if (Validity.GetExpiry(certificate) - now > (share < period ? share : period)) return false;
+        return Validity.GetExpiry(certificate) - now <= (share < kind.Notice ? share : kind.Notice) && TryRecordWarning(certificate, now);
+    }
+
+    /// <summary>Returns false if the certificate has had a warning within the interval.</summary>
+    private bool TryRecordWarning(X509Certificate2 certificate, DateTimeOffset now)
+    {
         foreach ((string thumbprint, DateTimeOffset last) in _warned)
         {
-            if (now - last >= WarningInterval) _warned.Remove(thumbprint);
+            if ((now - last).Duration() >= WarningInterval) _warned.Remove(thumbprint);
         }
 
         return _warned.TryAdd(certificate.Thumbprint, now);

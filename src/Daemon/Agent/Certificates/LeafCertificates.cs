@@ -5,7 +5,10 @@ using Consul.Fast.Daemon.Pki;
 using Consul.Fast.Daemon.Pki.Mesh;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Net;
 using Consul.Fast.Net.Tasks;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Agent.Certificates;
 
@@ -21,6 +24,11 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
 
     private static readonly TimeSpan s_errorBackoff = TimeSpan.FromSeconds(1);
 
+    /// <summary>Timers do not follow a step of the wall clock, so a waiting request checks its certificate at this interval.</summary>
+    private static readonly TimeSpan s_checkInterval = TimeSpan.FromSeconds(30);
+
+    private readonly LogThrottle _clockLog = LogThrottle.OncePer(TimeSpan.FromMinutes(10), time);
+
     private readonly Lock _gate = new();
     private readonly Dictionary<string, Entry> _leaves = new(StringComparer.Ordinal);
     private DateTimeOffset _cleanedAt = time.GetUtcNow();
@@ -30,6 +38,8 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
 
     /// <summary>Limits the signing requests in flight; null for no limit.</summary>
     public SemaphoreSlim? SigningSlots { get; init; }
+
+    public ILogger Logger { get; init; } = NullLogger.Instance;
 
     /// <summary>Returns the certificate with its private key.</summary>
     public async ValueTask<CacheResult<IssuedCert>> GetAsync(LeafRequest request)
@@ -128,7 +138,7 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
             if (roots.Error is not null) await time.SleepAsync(s_errorBackoff, request.Cancellation);
             seen = roots.Error is null ? roots.Meta.Index : 0;
             delay = due - now < left ? due - now : left;
-            if (delay < TimeSpan.FromMilliseconds(1)) delay = TimeSpan.FromMilliseconds(1);
+            delay = TimeSpan.FromTicks(Math.Clamp(delay.Ticks, TimeSpan.TicksPerMillisecond, s_checkInterval.Ticks));
         }
     }
 
@@ -168,13 +178,7 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
             RpcResult<IssuedCert> signed = await cache.Services.CallAsync(ConnectCaMethods.Sign, call);
             lock (leaf.Gate)
             {
-                if (signed.Error is null)
-                {
-                    IssuedCert certificate = signed.Value with { PrivateKeyPem = key.Export() };
-                    leaf.Renewal.Accept(certificate, GetCaId(certificate), time.GetUtcNow(), Random.Shared.NextDouble());
-                    return certificate;
-                }
-
+                if (signed.Error is null) return Accept(leaf.Renewal, id, signed.Value with { PrivateKeyPem = key.Export() });
                 if (ConnectCaMethods.IsRateLimited(signed.Error))
                     leaf.Renewal.PutOff(time.GetUtcNow(), Random.Shared.NextDouble());
                 return signed;
@@ -188,6 +192,21 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
         {
             SigningSlots?.Release();
         }
+    }
+
+    /// <summary>Requires the leaf's lock.</summary>
+    private RpcResult<IssuedCert> Accept(LeafRenewal renewal, SpiffeId id, IssuedCert certificate)
+    {
+        (string caId, DateTimeOffset now) = (GetCaId(certificate), time.GetUtcNow());
+        if (!renewal.IsUseless(certificate, caId, now))
+        {
+            renewal.Accept(certificate, caId, now, Random.Shared.NextDouble());
+            return certificate;
+        }
+
+        renewal.Discard(now, Random.Shared.NextDouble());
+        if (_clockLog.ShouldLog()) CertificateLog.LeafNotValidYet(Logger, id.ToString(), renewal.Certificate!.ValidAfter.ToUtc());
+        return RpcResult<IssuedCert>.Fail("the new certificate is not valid yet");
     }
 
     private static string GetCaId(IssuedCert issued)

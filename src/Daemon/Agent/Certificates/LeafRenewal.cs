@@ -4,7 +4,8 @@ namespace Consul.Fast.Daemon.Agent.Certificates;
 
 /// <summary>
 /// Decides when to renew a certificate: at a random point between 60 and 90 percent of its lifetime, so that a cluster's certificates are
-/// not renewed together, and within 30 seconds of a CA root rotation. Deterministic: times and random values are passed as arguments.
+/// not renewed together; within 30 seconds of a CA root rotation; and immediately if it is not valid yet, because a clock was ahead.
+/// Deterministic: times and random values are passed as arguments.
 /// </summary>
 internal sealed class LeafRenewal
 {
@@ -20,11 +21,21 @@ internal sealed class LeafRenewal
     private DateTimeOffset _retryAt;
     private DateTimeOffset _firstRejection;
     private int _rejections;
+    private DateTimeOffset _checkedAt;
 
     /// <summary>The current certificate; null until the first is issued.</summary>
     public IssuedCert? Certificate { get; private set; }
 
     public DateTimeOffset FetchedAt { get; private set; }
+
+    /// <summary>
+    /// Returns whether a new certificate is of no use, because it starts even later than the current one, which is not valid yet. This
+    /// host's clock is then behind, or the CA's clock is still ahead.
+    /// </summary>
+    public bool IsUseless(IssuedCert certificate, string authority, DateTimeOffset now) =>
+        IsNotValidYet(now) && authority == _caId && !certificate.ValidAfter.IsBefore(Certificate!.ValidAfter);
+
+    public bool IsNotValidYet(DateTimeOffset now) => Certificate?.ValidAfter.ToUtc() > now.UtcDateTime;
 
     /// <summary>Stores a new certificate.</summary>
     /// <param name="authority">The ID of the signing key.</param>
@@ -41,6 +52,9 @@ internal sealed class LeafRenewal
         _retryAt = default;
         _rejections = 0;
     }
+
+    /// <summary>Backs off after a certificate that <see cref="IsUseless"/>.</summary>
+    public void Discard(DateTimeOffset now, double chance) => _retryAt = now + (s_spread * (1 + chance));
 
     /// <summary>
     /// Backs off after the servers rate-limited a request. Each consecutive rejection widens the retry window, measured from the first
@@ -60,7 +74,10 @@ internal sealed class LeafRenewal
     public DateTimeOffset DueAt(string authority, DateTimeOffset now, double chance, bool atOnce)
     {
         if (Certificate is null) return now;
-        DateTimeOffset due = _renewAt;
+        // After the clock was set back, these times would be far in the future.
+        if (_checkedAt - now > s_spread) (_rootChangedAt, _retryAt, _rejections) = (null, default, 0);
+        _checkedAt = now;
+        DateTimeOffset due = IsNotValidYet(now) ? now : _renewAt;
         if (authority.Length > 0 && authority != _caId)
         {
             _rootChangedAt ??= now + (s_spread * chance);

@@ -72,6 +72,14 @@ internal static partial class CertificateLog
         "The TLS certificate has expired, replace the file to reload it: file={File} expired={Expired}")]
     public static partial void CertificateExpired(this ILogger logger, string file, DateTime expired);
 
+    [LoggerMessage(6457, LogLevel.Error,
+        "The TLS certificate or its CA is not valid yet, check the clocks of this host and of the issuer: file={File} valid_from={Start}")]
+    public static partial void CertificateNotValidYet(this ILogger logger, string file, DateTime start);
+
+    [LoggerMessage(6458, LogLevel.Warning,
+        "a mesh certificate is not valid yet, check the clocks of this host and of the leader: id={Id} valid_from={Start}")]
+    public static partial void LeafNotValidYet(ILogger logger, string id, DateTime start);
+
     [LoggerMessage(6456, LogLevel.Warning,
         "A CA of the TLS certificate expires soon or has expired, rotate it: subject=\"{Subject}\" expiry={Expiry}")]
     public static partial void CaExpires(this ILogger logger, string subject, DateTime expiry);

@@ -17,6 +17,7 @@ internal sealed class AwsProvider(CloudLookup lookup, string endpoint, AwsSigner
         _ = lookup.GetRequired("tag_key");
         string service = lookup.GetSetting("service") ?? "ec2";
         if (service is not ("ec2" or "ecs")) throw new DiscoveryException("service must be ec2 or ecs");
+        await lookup.TrustCaFileAsync("AWS_CA_BUNDLE").ConfigureAwait(false);
         var metadata = new AwsMetadata(lookup);
         string region = lookup.GetSetting("region", "AWS_REGION") ?? await metadata.GetRegionAsync().ConfigureAwait(false);
         if (!IsValidRegion(region)) throw new DiscoveryException("the region is not valid; set region to a name such as us-east-1");

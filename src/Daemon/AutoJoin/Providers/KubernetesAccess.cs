@@ -142,18 +142,9 @@ internal sealed class KubernetesAccess : IDisposable
 
     private X509Certificate2Collection Import(string name, string pem)
     {
-        X509Certificate2Collection imported = [];
-        try
-        {
-            imported.ImportFromPem(pem);
-        }
-        catch (CryptographicException)
-        {
-            throw new DiscoveryException($"{name} contains an invalid certificate");
-        }
-
+        X509Certificate2Collection imported = CloudLookup.ParseCertificates(name, pem);
         _certificates.AddRange(imported);
-        return imported.Count > 0 ? imported : throw new DiscoveryException($"{name} contains no certificate");
+        return imported;
     }
 
     private SslStreamCertificateContext CreateIdentity(string certificate, string key)

@@ -15,6 +15,9 @@ internal enum ClientFlagSets
 /// <summary>The flags common to all commands that use the HTTP API. A flag overrides its environment variable.</summary>
 internal sealed class ClientFlags
 {
+    /// <summary>The variable in which <c>env.sh</c> lists the addresses of all servers, separated by spaces.</summary>
+    public const string ServersVariable = "CONSUL_HTTP_SERVERS";
+
     private readonly Flag<string> _address;
     private readonly Flag<string> _token;
     private readonly Flag<string> _tokenFile;
@@ -62,11 +65,20 @@ internal sealed class ClientFlags
         new[] { _address, _caFile, _caPath, _clientCert, _clientKey, _tlsServerName, _tokenFile }
             .Where(static flag => flag.Value.Length > 0).Select(static flag => (flag.Name, flag.Value));
 
+    /// <summary>Returns the other servers, if the address is one that the environment lists and no flag has selected.</summary>
+    public string[] GetOtherServers(CommandContext context)
+    {
+        string[] servers = (context.Environment(ServersVariable) ?? "").Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        string address = Pick(_address, "CONSUL_HTTP_ADDR", context);
+        return _address.Value.Length == 0 && servers.Contains(address) ? [.. servers.Except([address])] : [];
+    }
+
     /// <summary>Merges the flags and environment variables into client settings.</summary>
     public ClientSettings Resolve(CommandContext context) => new()
     {
         Address = Pick(_address, "CONSUL_HTTP_ADDR", context) is { Length: > 0 } address ? address : "127.0.0.1:8500",
-        AddressHint = " (check that the agent is running, or set its address with -http-addr or CONSUL_HTTP_ADDR)",
+        AddressHint = GetOtherServers(context) is [string other, ..] ? $" (check that the server is running, or pass -http-addr={other})"
+            : " (check that the agent is running, or set its address with -http-addr or CONSUL_HTTP_ADDR)",
         Ssl = Switch("CONSUL_HTTP_SSL", false, context),
         SslVerify = Switch("CONSUL_HTTP_SSL_VERIFY", true, context),
         Token = Pick(_token, "CONSUL_HTTP_TOKEN", context),

@@ -24,6 +24,9 @@ internal sealed record ClusterMember(
     /// <summary>Null if the agent does not announce its TLS certificate.</summary>
     public CertificateTag? Certificate { get; private init; }
 
+    /// <summary>Null unless the agent is a server with <c>auto_renew</c>.</summary>
+    public IssuerTag? Issuer { get; private init; }
+
     public bool IsAlive => Status == "alive";
 
     public bool HasLeft => Status == "left";
@@ -52,6 +55,7 @@ internal sealed record ClusterMember(
             IsReadReplica = tags.Text("read_replica").Length > 0,
             MaxStateLevel = Math.Min(ReadNumber(tags, ServerTags.LevelTag) ?? 0, ReadNumber(tags, ServerTags.LevelCapTag) ?? int.MaxValue),
             Certificate = CertificateTag.TryParse(tags.Text(CertificateTag.Key), out CertificateTag certificate) ? certificate : null,
+            Issuer = IssuerTag.TryParse(tags.Text(IssuerTag.Key), out IssuerTag issuer) ? issuer : null,
         };
     }
 

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net.Http.Headers;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Http;
@@ -56,6 +57,9 @@ internal sealed class ConsulClient : IDisposable
     public bool HasEmptyTokenFile { get; private init; }
 
     public bool UsesTls => _address.Scheme == "https";
+
+    /// <summary>The client certificate; null if there is none, or if the connection has no TLS.</summary>
+    public X509Certificate2? Certificate => UsesTls ? _tls.Options.ClientCertificateContext?.TargetCertificate : null;
 
     /// <summary>Creates a client without connecting. Returns false and an error message if the settings are invalid.</summary>
     public static bool TryCreate(ClientSettings settings, out ConsulClient? client, out string error)

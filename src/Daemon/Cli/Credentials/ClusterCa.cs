@@ -17,6 +17,10 @@ internal sealed class ClusterCa : IDisposable
     public const string CaName = "consul-agent-ca.pem";
     public const string OperatorCertificateName = "cli.pem";
     public const string OperatorKeyName = "cli-key.pem";
+
+    /// <summary>The common name of the operator's certificate.</summary>
+    public const string OperatorName = "cli.consul";
+
     public const string HostCaFile = "tls/ca.pem";
     public const string HostCertificateFile = "tls/agent.pem";
     public const string HostKeyFile = "tls/agent-key.pem";
@@ -72,6 +76,17 @@ internal sealed class ClusterCa : IDisposable
             $"{historyFile} does not end with the CA in {caFile}. Restore both files from the same backup.");
     }
 
+    /// <summary>Returns the current and earlier CAs, and the history's version. Does not need the CA's key.</summary>
+    public static (X509Certificate2[] Cas, int Version) ReadKnownCas(string adminDirectory)
+    {
+        (string caFile, string historyFile) = (Path.Combine(adminDirectory, CaName), Path.Combine(adminDirectory, HistoryName));
+        CompleteUpdate(adminDirectory);
+        X509Certificate2[] trusted = CertificateChains.Parse(CertificatePair.Read(caFile, "CA", "-dir"), caFile);
+        if (!File.Exists(historyFile)) return (trusted, CaHistory.FirstVersion);
+        var history = CaHistory.Parse(CertificatePair.Read(historyFile, "CA history", "-dir"), historyFile);
+        return ([.. trusted, .. history.Cas], history.Version);
+    }
+
     public void AddAdminFiles(NewFiles files, string adminDirectory, long days) => CredentialFile.AddAll(files,
     [
         new(Path.Combine(adminDirectory, CaName), CertificateChains.ToPem(Trusted), IsPublic: true),
@@ -86,7 +101,7 @@ internal sealed class ClusterCa : IDisposable
     /// <summary>Creates the operator's client certificate, for agents that require one for HTTPS.</summary>
     public CredentialFile[] CreateOperatorFiles(string adminDirectory, long days)
     {
-        IssuedCertificate issued = Issue(CertificateNaming.Create("cli.consul", ["cli.consul"], [], [CertificateNaming.ClientUse]), days);
+        IssuedCertificate issued = Issue(CertificateNaming.Create(OperatorName, [OperatorName], [], [CertificateNaming.ClientUse]), days);
         return
         [
             new(Path.Combine(adminDirectory, OperatorCertificateName), issued.Certificate, IsPublic: true),

@@ -26,6 +26,7 @@ internal sealed record CredentialFile(string Path, string Text, bool IsPublic = 
         {
             try
             {
+                AtomicFile.DeleteLeftovers(System.IO.Path.GetDirectoryName(path)!);
                 AtomicFile.Write(path, Encoding.UTF8.GetBytes(text), durable: true);
                 if (isPublic) PlatformFiles.SetMode(path, PlatformFiles.PrivateFile | UnixFileMode.GroupRead | UnixFileMode.OtherRead);
             }

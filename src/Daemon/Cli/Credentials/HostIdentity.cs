@@ -10,13 +10,15 @@ internal sealed record HostIdentity(string Name, string Datacenter, IPAddress Ad
     /// <summary>Agents accept only a certificate for server.DATACENTER.consul as a server's. A host name has no dots.</summary>
     public string RoleName => $"{(IsServer ? "server" : "client")}.{Datacenter}.consul";
 
+    public string[] DnsNames => IsServer ? [RoleName, $"{Name}.{RoleName}", Name, "localhost"] : [RoleName, Name, "localhost"];
+
+    public IPAddress[] Addresses => [.. new[] { Address, IPAddress.Loopback }.Distinct()];
+
     /// <summary>Returns null if the certificate was not created by <c>init</c>.</summary>
     public static HostIdentity? Read(string name, X509Certificate2 certificate) =>
         CertificateNaming.ReadNames(certificate) is ([string first, ..], [IPAddress address, ..])
         && first.Split('.') is [string role and ("server" or "client"), string datacenter, "consul"]
             ? new HostIdentity(name, datacenter, address, role == "server") : null;
 
-    public CertificateNaming CreateNaming() => CertificateNaming.CreateAgent(
-        RoleName, IsServer ? [RoleName, $"{Name}.{RoleName}", Name, "localhost"] : [RoleName, Name, "localhost"],
-        [.. new[] { Address, IPAddress.Loopback }.Distinct()]);
+    public CertificateNaming CreateNaming() => CertificateNaming.CreateAgent(RoleName, DnsNames, Addresses);
 }

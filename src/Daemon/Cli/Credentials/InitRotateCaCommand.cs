@@ -19,11 +19,15 @@ internal sealed class InitRotateCaCommand : CredentialsCommand
 
     private readonly Flag<long> _timeout;
     private readonly Flag<bool> _force;
+    private readonly Flag<bool> _keepsOld;
+    private readonly Flag<bool> _finishes;
 
     public InitRotateCaCommand()
     {
         _timeout = Flags.Duration("timeout", "How long to wait for the agents to get new certificates.", DefaultTimeoutNs);
         _force = Flags.Bool("force", "Retire the old CA after the wait, even if agents may still use it. Servers then reject them.");
+        _keepsOld = Flags.Bool("keep-old", "Trust both CAs until -finish, so that HTTPS clients have time to get new certificates.");
+        _finishes = Flags.Bool("finish", "Retire the old CA of an unfinished rotation. Never creates a CA.");
     }
 
     public override string Name => "init rotate-ca";
@@ -40,6 +44,14 @@ internal sealed class InitRotateCaCommand : CredentialsCommand
           If an agent keeps its old certificate, the command says what to do and leaves
           both CAs trusted. Run it again to resume.
 
+          For a planned rotation, replace the client certificates of Prometheus and of
+          your applications between these two commands:
+
+              $ consul-fast init rotate-ca -keep-old
+              $ consul-fast init rotate-ca -finish
+
+          After a leak, retire the old CA immediately:
+
               $ consul-fast init rotate-ca
         """;
 
@@ -49,7 +61,15 @@ internal sealed class InitRotateCaCommand : CredentialsCommand
         if (arguments.Length > 0) throw new CommandException($"Unexpected argument {GoText.Quote(arguments[0])}.");
         HostIdentity[] servers = [.. hosts.Select(static host => host.Identity).Where(static host => host.IsServer)];
         if (servers.Length == 0) throw new CommandException($"{directory.Hosts} has no server.");
+        if (_keepsOld.Value && (_finishes.Value || _force.Value))
+            throw new CommandException("-keep-old cannot be combined with -finish or -force, which retire the old CA.");
         bool resumes = ca.History is { IsRotating: true };
+        if (_finishes.Value && !resumes)
+        {
+            throw new CommandException("No rotation is unfinished in this directory. "
+                + "If a server still trusts the old CA, run \"consul-fast init renew NAME\".");
+        }
+
         if (ca.History is not null && ca.NotAfter > DateTime.UtcNow)
         {
             // The current history changes nothing on a server, but one with a later history rejects it before any file is replaced.
@@ -65,11 +85,32 @@ internal sealed class InitRotateCaCommand : CredentialsCommand
         using var rotation = new CaRotation(directory, ca, servers);
         context.Out.WriteLine("2/3 Waiting until every running agent has a certificate from it");
         await WaitAsync(rotation, directory, context);
+        if (!_keepsOld.Value)
+        {
+            await RetireAsync(rotation, directory, ca, hosts, context);
+            return;
+        }
 
+        context.Out.WriteLine($"""
+            3/3 Both CAs remain trusted
+            Back up {directory.Admin} again. Give {directory.CaFile} and new client certificates to the programs that use HTTPS.
+            Then run: consul-fast init rotate-ca -finish
+            """);
+    }
+
+    private async Task RetireAsync(
+        CaRotation rotation, ClusterDirectory directory, ClusterCa ca, List<HostCredentials> hosts, CommandContext context)
+    {
         ca.FinishRotation(directory.Admin);
         ReplaceFiles(directory, ca, hosts);
         Dictionary<string, string> failed = await rotation.SendIssuersAsync();
         context.Out.WriteLine("3/3 Retired the old CA");
+        if (!_finishes.Value)
+        {
+            context.Error.WriteLine("Warning: agents now reject HTTPS client certificates from the old CA. Create new ones with "
+                + "\"consul-fast tls cert create -cli\". For a planned rotation, use -keep-old.");
+        }
+
         foreach ((string server, string error) in failed)
             context.Error.WriteLine($"Warning: {server} was not updated: {error}\nOnce it runs: consul-fast init renew {server}");
         if (failed.Count > 0) context.Error.WriteLine($"Alternatively, copy each such server's directory from {directory.Hosts} to it.");

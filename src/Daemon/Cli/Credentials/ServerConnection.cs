@@ -35,14 +35,20 @@ internal sealed class ServerConnection : IDisposable
 
     public HostIdentity Server { get; }
 
-    /// <exception cref="CommandException">The server has a later CA history than the operator's directory.</exception>
+    /// <exception cref="CommandException">The server has a later CA history than the directory, or an earlier clock.</exception>
     public async Task<Reply> SendIssuerAsync(ClusterCa ca)
     {
         using var body = new ByteArrayContent(Encoding.UTF8.GetBytes(ca.CreateIssuer(Server).ToPem()));
         Reply reply = await SendAsync(HttpMethod.Put, AgentIssuerEndpoint.Path, body);
-        return reply.Status != (int)HttpStatusCode.Conflict ? reply : throw new CommandException(
-            $"{Server.Name} rejects this directory's CA: {Encoding.UTF8.GetString(reply.Body).Trim()}. "
-            + "Use the cluster directory with which the CA was last rotated.");
+        string reason = Encoding.UTF8.GetString(reply.Body).Trim();
+        return (HttpStatusCode)reply.Status switch
+        {
+            HttpStatusCode.Conflict => throw new CommandException(
+                $"{Server.Name} rejects this directory's CA: {reason}. {DirectoryCheck.UseCurrentDirectory}"),
+            HttpStatusCode.PreconditionFailed => throw new CommandException(
+                $"{Server.Name} rejects a new issuer: {reason}. Correct the clock of this host or of that server, and retry."),
+            _ => reply,
+        };
     }
 
     /// <summary>Returns the members of the server's datacenter, or null and the reason why the server's view cannot be relied on.</summary>

@@ -12,6 +12,14 @@ internal sealed class AgentDiagnosis(DoctorClient client, Diagnosis diagnosis, R
     public async Task RunAsync(AgentInfo agent)
     {
         diagnosis.MarkChecked(Areas.Settings);
+        if (agent.ReloadError.Length > 0)
+        {
+            diagnosis.AddWarning(
+                Areas.Settings,
+                $"{agent.Node} rejected its last reload, and may not start again: {agent.ReloadError}. Correct that, and reload",
+                remedies.FormatForAgent("reload"));
+        }
+
         foreach (string key in agent.IgnoredSettings)
         {
             string message = $"{key} on {agent.Node} has no effect; remove it from the configuration";

@@ -32,6 +32,9 @@ internal sealed class AgentInfo(JsonElement root)
 
     public string[] SettingsAwaitingRestart { get; } = GetSettings(root, "wait_for_restart");
 
+    /// <summary>Why the last reload was rejected; empty if it succeeded.</summary>
+    public string ReloadError { get; } = GetStat(root, "configuration", "reload_error");
+
     /// <summary>The local registrations that the catalog rejects.</summary>
     public (string Name, string Reason)[] Rejections { get; } =
         [.. root.Field("Stats").Members("catalog_refuses").Select(static each => (each.Name, each.Value.Text()))];
@@ -46,6 +49,8 @@ internal sealed class AgentInfo(JsonElement root)
     public bool VerifiesOutgoing { get; } = IsSet(root, "VerifyOutgoing");
 
     public bool VerifiesIncoming { get; } = IsSet(root, "VerifyIncoming") || IsSet(root, "VerifyIncomingRPC");
+
+    public bool VerifiesHttpsClients { get; } = IsSet(root, "VerifyIncoming") || IsSet(root, "VerifyIncomingHTTPS");
 
     public bool VerifiesServerHostname { get; } = IsSet(root, "VerifyServerHostname");
 

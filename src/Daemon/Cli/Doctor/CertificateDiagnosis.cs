@@ -1,4 +1,8 @@
 using System.Globalization;
+using System.Security.Cryptography.X509Certificates;
+using Consul.Fast.Daemon.Cli.Credentials;
+using Consul.Fast.Daemon.Pki;
+using Consul.Fast.Daemon.Pki.Agents;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Text;
 
@@ -6,14 +10,14 @@ namespace Consul.Fast.Daemon.Cli.Doctor;
 
 /// <summary>
 /// Checks the certificates and CAs of all live agents. Agents advertise them in gossip, which works even when TLS does not.
+/// <see cref="ExpiryKind"/> has the thresholds and remedies.
 /// </summary>
 internal sealed class CertificateDiagnosis(DoctorClient client, Diagnosis diagnosis, Remedies remedies)
 {
-    private static readonly TimeSpan s_certificateNotice = TimeSpan.FromDays(28);
-    private static readonly TimeSpan s_caNotice = TimeSpan.FromDays(90);
-
     private readonly long _now = client.Now.ToUnixTimeSeconds();
     private readonly HashSet<string> _checkedIds = new(StringComparer.Ordinal);
+
+    private string ManualRemedy => remedies.FormatLocal($"{ExpiryKind.ManualCertificate.Remedy} CERTIFICATE");
 
     /// <param name="agent">Null if the token may not read the agent.</param>
     public async Task RunAsync(AgentInfo? agent)
@@ -59,19 +63,58 @@ internal sealed class CertificateDiagnosis(DoctorClient client, Diagnosis diagno
         if (_checkedIds.Add(id)) CheckManual(node, expiry, isEssential: true);
     }
 
+    /// <summary>Checks the client certificate that <c>doctor</c> itself presents.</summary>
+    /// <param name="isNeeded">Whether the agent requires the certificate, or may do so.</param>
+    public void CheckOwn(bool isNeeded)
+    {
+        if (client.Certificate is not ({ } certificate, { } file)) return;
+        long start = Validity.GetStart(certificate).ToUnixTimeSeconds(), expiry = Validity.GetExpiry(certificate).ToUnixTimeSeconds();
+        if (start <= _now && !IsDue(ExpiryKind.OperatorCertificate, expiry)) return;
+        bool isFromInit = certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: false) == ClusterCa.OperatorName;
+        string remedy = isFromInit
+            ? ExpiryKind.OperatorCertificate.Remedy : $"{ExpiryKind.ManualCertificate.Remedy} {ShellText.Quote(file)}";
+        string state = start > _now ? $"is not valid before {FormatTime(start)}" : DescribeExpiry(expiry);
+        Severity severity = !isNeeded ? Severity.Advisory : start > _now || expiry <= _now ? Severity.Cause : Severity.Warning;
+        diagnosis.Add(new Finding(Areas.Certificates, severity, $"your client certificate {file} {state}", remedies.FormatLocal(remedy)));
+    }
+
+    /// <summary>Checks the certificate of an <c>inline-certificate</c> config entry.</summary>
+    public void CheckGateway(string name, DateTimeOffset end)
+    {
+        long expiry = end.ToUnixTimeSeconds();
+        if (!IsDue(ExpiryKind.GatewayCertificate, expiry)) return;
+        diagnosis.Add(new Finding(
+            Areas.Certificates, expiry <= _now ? Severity.Critical : Severity.Warning,
+            $"inline-certificate {name} {DescribeExpiry(expiry)}",
+            remedies.FormatForDatacenter(ExpiryKind.GatewayCertificate.Remedy, "FILE")));
+    }
+
+    private bool IsDue(ExpiryKind kind, long expiry) => expiry <= _now + kind.Notice.TotalSeconds;
+
+    private string DescribeExpiry(long expiry) => $"{(expiry <= _now ? "expired" : "expires")} at {FormatTime(expiry)}";
+
     private void CheckCa(long expiry, Holder[] holders)
     {
-        if (expiry == 0 || expiry > _now + s_caNotice.TotalSeconds) return;
+        if (expiry == 0 || !IsDue(ExpiryKind.AgentCa, expiry)) return;
         string subject = $"the CA of {NameList.Format([.. holders.Select(static each => each.Member.Name)])}";
         const string Fix = "Rotate it; if the cluster was not created by init, do that in your own PKI";
-        string remedy = remedies.FormatLocal("init rotate-ca");
+        string remedy = remedies.FormatLocal(ExpiryKind.AgentCa.Remedy);
         if (expiry > _now) diagnosis.AddWarning(Areas.Certificates, $"{subject} expires at {FormatTime(expiry)}. {Fix}", remedy);
-        else AddExpired($"{subject} expired at {FormatTime(expiry)}, so new TLS connections fail. {Fix}", remedy, holders[0].IsEssential);
+        else AddInvalid($"{subject} expired at {FormatTime(expiry)}, so new TLS connections fail. {Fix}", remedy, holders[0].IsEssential);
     }
 
     private void CheckCertificate(Holder holder)
     {
         (string node, CertificateTag tag) = (holder.Member.Name, holder.Tag);
+        if (tag.Start > _now)
+        {
+            string fix = tag.RenewalDue == 0 ? "Correct the clocks, and replace it" : "It is replaced once all clocks are correct";
+            AddInvalid(
+                $"the certificate of {node} is not valid before {FormatTime(tag.Start)}, so a clock is or was wrong. {fix}",
+                tag.RenewalDue == 0 ? ManualRemedy : Remedies.SyncClock, holder.IsEssential);
+            return;
+        }
+
         if (tag.RenewalDue == 0)
         {
             CheckManual(node, tag.Expiry, holder.IsEssential);
@@ -85,7 +128,7 @@ internal sealed class CertificateDiagnosis(DoctorClient client, Diagnosis diagno
         string expiry = FormatTime(tag.Expiry);
         if (tag.Expiry <= _now)
         {
-            AddExpired($"the certificate of {node} expired at {expiry} and was not renewed. {advice}", remedy, holder.IsEssential);
+            AddInvalid($"the certificate of {node} expired at {expiry} and was not renewed. {advice}", remedy, holder.IsEssential);
         }
         else
         {
@@ -98,9 +141,9 @@ internal sealed class CertificateDiagnosis(DoctorClient client, Diagnosis diagno
 
     private void CheckManual(string node, long expiry, bool isEssential)
     {
-        if (expiry > _now + s_certificateNotice.TotalSeconds) return;
-        string remedy = remedies.FormatLocal("tls cert renew CERTIFICATE");
-        if (expiry <= _now) AddExpired($"the certificate of {node} expired at {FormatTime(expiry)}", remedy, isEssential);
+        if (!IsDue(ExpiryKind.ManualCertificate, expiry)) return;
+        string remedy = ManualRemedy;
+        if (expiry <= _now) AddInvalid($"the certificate of {node} expired at {FormatTime(expiry)}", remedy, isEssential);
         else diagnosis.AddWarning(Areas.Certificates, $"the certificate of {node} expires at {FormatTime(expiry)}", remedy);
     }
 
@@ -125,15 +168,16 @@ internal sealed class CertificateDiagnosis(DoctorClient client, Diagnosis diagno
         string names = NameList.Format([.. servers.Select(static server => server.Name)]);
         diagnosis.AddWarning(
             Areas.Certificates,
-            $"a CA rotation is not finished, so the previous CA is still trusted by {names}. Resume it. "
-            + "If it has finished for the other servers, run \"init renew NAME\" instead",
-            remedies.FormatLocal("init rotate-ca"));
+            $"a CA rotation is not finished, so the previous CA is still trusted by {names}. Finish it once all HTTPS clients have "
+            + "certificates from the new CA. If it has finished for the other servers, run \"init renew NAME\" instead",
+            remedies.FormatLocal("init rotate-ca -finish"));
     }
 
-    private void AddExpired(string message, string remedy, bool isCause) =>
+    private void AddInvalid(string message, string remedy, bool isCause) =>
         diagnosis.Add(new Finding(Areas.Certificates, isCause ? Severity.Cause : Severity.Critical, message, remedy));
 
-    private string FormatRenewal(GossipMember server) => remedies.FormatLocal($"init renew {ShellText.Quote(server.Node)}");
+    private string FormatRenewal(GossipMember server) =>
+        remedies.FormatLocal($"{ExpiryKind.AgentCertificate.Remedy} {ShellText.Quote(server.Node)}");
 
     private static string FormatTime(long seconds) =>
         DateTimeOffset.FromUnixTimeSeconds(seconds).ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture);

@@ -19,7 +19,12 @@ internal sealed class DoctorChecks(DoctorClient client, Diagnosis diagnosis, Rem
         Reply leader = await client.GetAsync("/v1/status/leader");
         // An HTTPS port responds to plain HTTP with status 400.
         Finding? tlsProblem = leader.Status is 0 or 400 ? TlsErrors.DiagnoseAgentConnection(leader.Error!, remedies) : null;
-        if (tlsProblem is not null) diagnosis.Add(tlsProblem);
+        if (tlsProblem is not null)
+        {
+            _certificates.CheckOwn(isNeeded: true);
+            diagnosis.Add(tlsProblem);
+        }
+
         if (leader.Status == 0 || tlsProblem is not null)
         {
             diagnosis.MarkUnknown(Areas.All, $"cannot reach the agent: {leader.Error}");
@@ -32,6 +37,7 @@ internal sealed class DoctorChecks(DoctorClient client, Diagnosis diagnosis, Rem
         Reply self = await client.GetAsync("/v1/agent/self");
         if (!self.TryRead(static root => new AgentInfo(root), out AgentInfo? agent, out string error))
             diagnosis.MarkUnknown(s_needAgent, error, "agent:read");
+        _certificates.CheckOwn(isNeeded: agent is not { VerifiesHttpsClients: false });
         await _certificates.RunAsync(agent);
         var membership = new MembershipDiagnosis(diagnosis, remedies);
         if (diagnosis.IsSelected(Areas.Membership)) membership.CheckNodeIds((await client.ListLanAsync()).Members);
@@ -75,7 +81,7 @@ internal sealed class DoctorChecks(DoctorClient client, Diagnosis diagnosis, Rem
         }
 
         await new KeyringDiagnosis(client, diagnosis, remedies).RunAsync(agent);
-        await new MeshDiagnosis(client, diagnosis, remedies).RunAsync();
+        await new MeshDiagnosis(client, diagnosis, remedies, _certificates).RunAsync();
         await new ServiceDiagnosis(client, diagnosis, remedies).RunAsync(agent);
         if (agent is not null) await new DnsDiagnosis(client, diagnosis, remedies).RunAsync(agent);
     }

@@ -1,3 +1,4 @@
+using System.Security.Cryptography.X509Certificates;
 using Consul.Fast.Daemon.Cli.Client;
 
 namespace Consul.Fast.Daemon.Cli.Doctor;
@@ -19,11 +20,14 @@ internal sealed class DoctorClient(
     /// <summary>Whether the servers being checked are in the agent's datacenter, as far as the flags show.</summary>
     public bool IsLocalDatacenter => datacenter.Length == 0;
 
+    /// <summary>The client certificate of the requests; null if they have none.</summary>
+    public (X509Certificate2 Certificate, string File)? Certificate { get; init; }
+
     public DateTimeOffset Now => time.GetUtcNow();
 
-    public async Task<Reply> GetAsync(string path, QueryText? query = null)
+    public async Task<Reply> GetAsync(string path, QueryText? query = null, int timeoutSeconds = TimeoutSeconds)
     {
-        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(TimeoutSeconds), time);
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(timeoutSeconds), time);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
         try
         {
@@ -31,7 +35,7 @@ internal sealed class DoctorClient(
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            return Reply.Unreachable($"no response to GET {path} within {TimeoutSeconds} seconds");
+            return Reply.Unreachable($"no response to GET {path} within {timeoutSeconds} seconds");
         }
     }
 

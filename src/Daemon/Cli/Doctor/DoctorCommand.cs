@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Doctor;
@@ -7,6 +8,8 @@ namespace Consul.Fast.Daemon.Cli.Doctor;
 /// <summary><c>consul doctor</c>: diagnoses cluster problems and suggests commands to fix them.</summary>
 internal sealed class DoctorCommand : ClientCommand
 {
+    private const int ProbeSeconds = 5;
+
     private static readonly TimeSpan s_retryInterval = TimeSpan.FromSeconds(1);
 
     private readonly Flag<string> _format;
@@ -63,7 +66,6 @@ internal sealed class DoctorCommand : ClientCommand
         if (_timeout.Value < 0) return context.Fail("-timeout must not be negative");
         using ConsulClient? client = Connect(context);
         if (client is null) return ExitCode.Error;
-        var remedies = new Remedies(context.Program, Shared.ConnectionFlags, client.Settings);
         Diagnosis diagnosis = _wait.Value ? await WaitAsync(DiagnoseAsync, areas, context) : await DiagnoseAsync(context.Cancellation);
         string report = _format.Value == "json" ? diagnosis.ToJson() : diagnosis.ToText();
         context.Out.WriteLine(report.Length > 0 ? report : "No problems found");
@@ -72,10 +74,43 @@ internal sealed class DoctorCommand : ClientCommand
         async Task<Diagnosis> DiagnoseAsync(CancellationToken cancellation)
         {
             var result = new Diagnosis(areas);
-            var requests = new DoctorClient(client.GetAsync, Shared.Datacenter, TimeProvider.System, cancellation);
-            await new DoctorChecks(requests, result, remedies).RunAsync();
+            using ConsulClient? other = await FailOverAsync(client, Shared.GetOtherServers(context), result, cancellation);
+            ConsulClient used = other ?? client;
+            IEnumerable<(string, string)> flags = Shared.ConnectionFlags;
+            if (other is not null) flags = flags.Prepend(("http-addr", other.Settings.Address));
+            var requests = new DoctorClient(used.GetAsync, Shared.Datacenter, TimeProvider.System, cancellation)
+            {
+                Certificate = used.Certificate is { } certificate ? (certificate, used.Settings.ClientCert) : null,
+            };
+            await new DoctorChecks(requests, result, new Remedies(context.Program, flags, used.Settings)).RunAsync();
             return result;
         }
+    }
+
+    /// <summary>If the client's server is unreachable and another one responds, reports that and returns a client for it.</summary>
+    private static async Task<ConsulClient?> FailOverAsync(
+        ConsulClient client, string[] others, Diagnosis diagnosis, CancellationToken cancellation)
+    {
+        if (others.Length == 0 || await ProbeAsync(client) is not { Status: 0, Error: var error }) return null;
+        foreach (string address in others)
+        {
+            if (!ConsulClient.TryCreate(client.Settings with { Address = address }, out ConsulClient? other, out _)) continue;
+            if ((await ProbeAsync(other!)).Status == 0)
+            {
+                other!.Dispose();
+                continue;
+            }
+
+            diagnosis.AddWarning(
+                Areas.Membership, $"{client.Settings.Address} is unreachable, so these checks used {address}: {error}",
+                $"export CONSUL_HTTP_ADDR={ShellText.Quote(address)}");
+            return other;
+        }
+
+        return null;
+
+        Task<Reply> ProbeAsync(ConsulClient server) => new DoctorClient(server.GetAsync, datacenter: "", TimeProvider.System, cancellation)
+            .GetAsync("/v1/status/leader", timeoutSeconds: ProbeSeconds);
     }
 
     /// <summary>Retries until a diagnosis has no problems or the timeout expires. Returns the last complete diagnosis.</summary>

@@ -40,8 +40,7 @@ internal sealed class GossipMember(JsonElement item, bool isWan = false)
     public CertificateTag? Certificate => _member.Certificate;
 
     /// <summary>Whether the member is a server that still trusts the previous CA.</summary>
-    public bool IsRotatingCa { get; } =
-        IssuerTag.TryParse(GetTag(item, IssuerTag.Key), out IssuerTag issuer) && CaHistory.IsRotatingVersion(issuer.Version);
+    public bool IsRotatingCa => _member.Issuer is { } issuer && CaHistory.IsRotatingVersion(issuer.Version);
 
     private static string GetTag(JsonElement item, string name) => item.Field("Tags").Text(name);
 }

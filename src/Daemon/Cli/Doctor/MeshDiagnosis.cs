@@ -5,17 +5,19 @@ using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Entries;
 using Consul.Fast.Daemon.Envoy.Validation;
 using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Pki.Mesh;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.ConfigEntries.Core;
 
 namespace Consul.Fast.Daemon.Cli.Doctor;
 
-/// <summary>Finds the config entries with ineffective, risky or invalid settings, among those that the token can read.</summary>
-internal sealed class MeshDiagnosis(DoctorClient client, Diagnosis diagnosis, Remedies remedies)
+/// <summary>Finds the config entries with ineffective, risky, invalid or expiring settings, among those that the token can read.</summary>
+internal sealed class MeshDiagnosis(DoctorClient client, Diagnosis diagnosis, Remedies remedies, CertificateDiagnosis certificates)
 {
     public async Task RunAsync()
     {
+        if (diagnosis.IsSelected(Areas.Certificates)) await CheckCertificatesAsync();
         if (!diagnosis.IsSelected(Areas.Settings)) return;
         foreach (string kind in ConfigEntryKinds.All)
         {
@@ -31,6 +33,19 @@ internal sealed class MeshDiagnosis(DoctorClient client, Diagnosis diagnosis, Re
                 diagnosis.MarkUnknown([Areas.Settings], reason);
                 return;
             }
+        }
+    }
+
+    /// <summary>A failed request has no finding of its own: older servers lack this kind, and other checks report an outage.</summary>
+    private async Task CheckCertificatesAsync()
+    {
+        Reply reply = await client.GetAsync("/v1/config/" + ConfigEntryKinds.InlineCertificate, new QueryText().Add("stale"));
+        _ = reply.TryRead(
+            static root => root.Items().Select(static entry => (entry.Text("Name"), entry.Text("Certificate"))).ToArray(),
+            out (string Name, string Pem)[]? entries, out _);
+        foreach ((string name, string pem) in entries ?? [])
+        {
+            if (CertificateText.FindExpiry(pem) is { } expiry) certificates.CheckGateway(name, expiry);
         }
     }
 

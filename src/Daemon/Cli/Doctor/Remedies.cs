@@ -9,6 +9,7 @@ namespace Consul.Fast.Daemon.Cli.Doctor;
 internal sealed class Remedies(string program, IEnumerable<(string Name, string Value)> connectionFlags, ClientSettings settings)
 {
     public const string ShowLog = "journalctl -u consul-fast -n 50";
+    public const string SyncClock = "timedatectl set-ntp true";
 
     private readonly string _flags = string.Concat(connectionFlags.Select(static flag => $" -{flag.Name}={ShellText.Quote(flag.Value)}"));
 

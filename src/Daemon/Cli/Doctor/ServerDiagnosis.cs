@@ -1,5 +1,7 @@
 using System.Globalization;
 using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Daemon.Pki;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Doctor;
@@ -107,7 +109,7 @@ internal sealed class ServerDiagnosis(DoctorClient client, Diagnosis diagnosis, 
             string side = server.ClockAhead > TimeSpan.Zero ? "ahead of" : "behind";
             diagnosis.AddWarning(
                 Areas.Clocks, $"the clock of {server.Name} is {GoDuration.Format(server.ClockAhead.Duration())} {side} the queried server",
-                "timedatectl set-ntp true");
+                Remedies.SyncClock);
         }
 
         if (server.BackupError.Length > 0)
@@ -122,21 +124,25 @@ internal sealed class ServerDiagnosis(DoctorClient client, Diagnosis diagnosis, 
 
     private void CheckCa(SurveyedServer server)
     {
-        const string Advice = ". If the CA's configuration is the cause, replace it";
-        string remedy = remedies.FormatForDatacenter("connect ca set-config", "-config-file=FILE");
+        bool isRoot = NeedsNewRoot(server.IsCaDown ? server.CaError : server.CaWarning);
+        string advice = isRoot ? " in the primary datacenter" : ". If the CA's configuration is the cause, replace it";
+        string remedy = isRoot ? remedies.FormatForAgent(ExpiryKind.MeshRoot.Remedy)
+            : remedies.FormatForDatacenter(ExpiryKind.MeshIntermediate.Remedy, "-config-file=FILE");
         if (server.IsCaDown)
         {
             string message = server.CaError.Length > 0
-                ? $"the Connect CA on {server.Name} cannot issue service certificates: {server.CaError}{Advice}"
+                ? $"the Connect CA on {server.Name} cannot issue service certificates: {server.CaError}{advice}"
                 : $"the Connect CA is not initialized and cannot issue service certificates; check the logs on {server.Name}";
             diagnosis.AddCritical(Areas.Certificates, message, remedy);
         }
         else if (server.CaWarning.Length > 0)
         {
-            string message = $"the Connect CA on {server.Name} needs attention: {server.CaWarning}{Advice}";
+            string message = $"the Connect CA on {server.Name} needs attention: {server.CaWarning}{advice}";
             diagnosis.AddWarning(Areas.Certificates, message, remedy);
         }
     }
+
+    private static bool NeedsNewRoot(string problem) => problem.Contains(ConnectCaMethods.RootName, StringComparison.Ordinal);
 
     /// <param name="isComplete">Whether all servers sent a report.</param>
     private void Compare(SurveyedServer[] servers, bool isComplete)

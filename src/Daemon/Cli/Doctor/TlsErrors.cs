@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Daemon.Pki;
 
 namespace Consul.Fast.Daemon.Cli.Doctor;
 
@@ -20,7 +21,7 @@ internal static class TlsErrors
         {
             return Create(
                 "the CA has expired, so TLS connections fail. Rotate it, or set -ca-file or CONSUL_CACERT to the CA that replaced it",
-                remedies.FormatLocal("init rotate-ca"));
+                remedies.FormatLocal(ExpiryKind.AgentCa.Remedy));
         }
 
         if (IsCertificateExpired(error))
@@ -28,14 +29,20 @@ internal static class TlsErrors
             return Create(
                 "the agent's certificate has expired. Renew it; if the cluster was not created by init, do that in your own PKI. "
                 + "To check the other certificates, run doctor on the agent's host, against its plain HTTP port",
-                remedies.FormatLocal("init renew NAME"));
+                remedies.FormatLocal($"{ExpiryKind.AgentCertificate.Remedy} NAME"));
         }
 
         if (IsOutsideValidity(error)) return Create("the agent's certificate is not valid yet. Compare this host's clock with the agent's");
         if (IsUnknownCa(error))
             return Create("the agent's certificate is from an unknown CA. Set -ca-file or CONSUL_CACERT to the cluster's CA");
         if (IsWrongName(error))
-            return Create("the agent's certificate is not valid for this address. Use a name that it contains, or set -tls-server-name");
+        {
+            return Create(
+                "the agent's certificate is not valid for this address. Use a name that it contains, or set -tls-server-name. "
+                + "If a host from init has moved, create a certificate for its new address",
+                remedies.FormatLocal("init renew -address=IP NAME"));
+        }
+
         if (IsPlainRequest(error)) return Create("the agent's port requires TLS. Start its address with https://");
         if (!IsTls(error) && !ConcernsClientCertificate(error)) return null;
         return Create(

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Cli.Credentials;
 using Consul.Fast.Daemon.Json;
@@ -14,7 +15,7 @@ namespace Consul.Fast.Daemon.Cli.Init;
 /// The directory that <c>init</c> writes: <c>admin</c> stays with the operator, <c>hosts/NAME</c> goes to each host of any datacenter, and
 /// <c>removed</c> holds the directories of former hosts.
 /// </summary>
-internal sealed class ClusterDirectory(string root)
+internal sealed partial class ClusterDirectory(string root)
 {
     private const string TokenName = "management.token";
 
@@ -29,6 +30,9 @@ internal sealed class ClusterDirectory(string root)
     public string CaFile => Path.Combine(Admin, ClusterCa.CaName);
 
     public string TokenFile => Path.Combine(Admin, TokenName);
+
+    /// <summary>The earlier management tokens, oldest first. An older snapshot knows only one of them.</summary>
+    public string RetiredTokensFile => Path.Combine(Admin, "retired.tokens");
 
     public string EnvironmentFile => Path.Combine(Admin, "env.sh");
 
@@ -57,7 +61,7 @@ internal sealed class ClusterDirectory(string root)
     public void AddAdminFiles(NewFiles files, ClusterDescription cluster, string managementToken)
     {
         files.Add(TokenFile, managementToken + "\n");
-        files.Add(EnvironmentFile, FormatEnvironment(cluster.Primary.Servers[0]));
+        files.Add(EnvironmentFile, FormatEnvironment(cluster.Primary.Servers));
         files.Add(ClusterFile, cluster.Format());
     }
 
@@ -98,20 +102,45 @@ internal sealed class ClusterDirectory(string root)
         }
     }
 
-    /// <summary>Saves <c>cluster.json</c>, and points <c>env.sh</c> at the first server unless the operator chose an address.</summary>
-    /// <returns>Whether <c>env.sh</c> has changed.</returns>
+    /// <summary>Returns the management token; empty if the operator stores it elsewhere.</summary>
+    /// <exception cref="CommandException">The file cannot be read.</exception>
+    public string ReadToken() => ReadOptional(TokenFile).Trim();
+
+    /// <inheritdoc cref="ReadToken" path="/exception"/>
+    public string[] ReadRetiredTokens() =>
+        ReadOptional(RetiredTokensFile).Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+
+    /// <summary>Retires the management token, and saves its successor.</summary>
+    /// <exception cref="CommandException">A file cannot be written.</exception>
+    public void ReplaceToken(string token)
+    {
+        var files = new NewFiles(replacesExisting: true);
+        files.Add(RetiredTokensFile, string.Concat(ReadRetiredTokens().Append(ReadToken()).Distinct().Select(static each => each + "\n")));
+        files.Add(TokenFile, token + "\n");
+        files.Write();
+    }
+
+    /// <summary>
+    /// Saves <c>cluster.json</c>. Lists the servers in <c>env.sh</c>, and points it at the first one unless the operator chose an address.
+    /// </summary>
+    /// <returns>Whether the address in <c>env.sh</c> has changed.</returns>
     /// <exception cref="CommandException">A file cannot be written.</exception>
     public bool SaveCluster(ClusterDescription cluster)
     {
         var files = new NewFiles(replacesExisting: true);
-        string environment = ReadEnvironment(), updated = environment;
+        string environment = ReadOptional(EnvironmentFile), updated = environment;
         foreach (string url in ReadCluster().Primary.Servers)
             updated = updated.Replace(FormatAddressLine(url), FormatAddressLine(cluster.Primary.Servers[0]), StringComparison.Ordinal);
+        bool hasNewAddress = updated != environment;
+        string first = FormatAddressLine(cluster.Primary.Servers[0]);
+        // Earlier versions wrote no list.
+        updated = ServersLine().Replace(updated, "")
+            .Replace(first, first + FormatServersLine(cluster.Primary.Servers), StringComparison.Ordinal);
         // env.sh comes first: after an interruption, its address must still be one that cluster.json lists.
         if (updated != environment) files.Add(EnvironmentFile, updated);
         files.Add(ClusterFile, cluster.Format());
         files.Write();
-        return updated != environment;
+        return hasNewAddress;
     }
 
     /// <summary>Moves a host's directory to <c>removed</c>, and returns its new path.</summary>
@@ -134,27 +163,33 @@ internal sealed class ClusterDirectory(string root)
 
     private static string FormatAddressLine(string url) => $"export CONSUL_HTTP_ADDR={ShellText.Quote(url)}\n";
 
-    /// <summary>Returns the content of <c>env.sh</c>; empty if the operator has deleted the file.</summary>
-    private string ReadEnvironment()
+    private static string FormatServersLine(IEnumerable<string> urls) =>
+        $"export {ClientFlags.ServersVariable}={ShellText.Quote(string.Join(' ', urls))}\n";
+
+    [GeneratedRegex($@"^export {ClientFlags.ServersVariable}=.*\n", RegexOptions.Multiline)]
+    private static partial Regex ServersLine();
+
+    /// <summary>Returns the content of a file; empty if it does not exist.</summary>
+    private static string ReadOptional(string path)
     {
         try
         {
-            return File.Exists(EnvironmentFile) ? Encoding.UTF8.GetString(TextFile.ReadUtf8(EnvironmentFile).Span) : "";
+            return File.Exists(path) ? Encoding.UTF8.GetString(TextFile.ReadUtf8(path).Span) : "";
         }
         catch (Exception ex) when (GoErrors.IsFileError(ex))
         {
-            throw new CommandException(GoErrors.File("open", EnvironmentFile, ex));
+            throw new CommandException(GoErrors.File("open", path, ex));
         }
     }
 
-    private string FormatEnvironment(string url) => $$$"""
+    private string FormatEnvironment(IReadOnlyList<string> urls) => $$$"""
         # Points consul-fast at the cluster, with the management token. Load it into a shell with: . PATH/env.sh
         # Bash and Zsh locate this file wherever it is. Other shells use the path at which it was created.
         consul_admin=${BASH_SOURCE:-${ZSH_VERSION:+$0}}
         [ -n "$consul_admin" ] || consul_admin={{{ShellText.Quote(Path.GetFullPath(EnvironmentFile))}}}
         consul_admin=$(CDPATH='' cd -- "$(dirname -- "$consul_admin")" && pwd)
 
-        {{{FormatAddressLine(url)}}}export CONSUL_CACERT="$consul_admin/{{{ClusterCa.CaName}}}"
+        {{{FormatAddressLine(urls[0]) + FormatServersLine(urls)}}}export CONSUL_CACERT="$consul_admin/{{{ClusterCa.CaName}}}"
         export CONSUL_HTTP_TOKEN="$(cat "$consul_admin/{{{TokenName}}}")"
         if [ -f "$consul_admin/{{{ClusterCa.OperatorCertificateName}}}" ] && [ -f "$consul_admin/{{{ClusterCa.OperatorKeyName}}}" ]; then
           export CONSUL_CLIENT_CERT="$consul_admin/{{{ClusterCa.OperatorCertificateName}}}"

@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Cli.Credentials;
 using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Daemon.Pki;
 
@@ -15,7 +16,9 @@ internal abstract class ClusterDirectoryCommand : FlagCommand
         try
         {
             if (_directory.Value.Length == 0) throw new CommandException("-dir must not be empty.");
-            await ExecuteAsync(new ClusterDirectory(_directory.Value), arguments, context);
+            var directory = new ClusterDirectory(_directory.Value);
+            DirectoryCheck.CheckHosts(directory);
+            await ExecuteAsync(directory, arguments, context);
             return ExitCode.Success;
         }
         catch (Exception ex) when (ex is CommandException or CertificateException)
@@ -35,5 +38,9 @@ internal abstract class ClusterDirectoryCommand : FlagCommand
     /// <param name="address">The flag from <see cref="AddAddressFlag"/>.</param>
     protected static Task<RunningCluster> ConnectAsync(
         ClusterDirectory directory, DatacenterDescription datacenter, Flag<string> address) =>
-        RunningCluster.ConnectAsync(directory, datacenter.Name, address.IsSet ? [address.Value] : datacenter.Servers);
+        RunningCluster.ConnectAsync(directory, datacenter.Name, GetAddresses(datacenter, address));
+
+    /// <inheritdoc cref="ConnectAsync" path="/param"/>
+    protected static IReadOnlyList<string> GetAddresses(DatacenterDescription datacenter, Flag<string> address) =>
+        address.IsSet ? [address.Value] : datacenter.Servers;
 }

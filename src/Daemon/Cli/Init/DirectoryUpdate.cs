@@ -1,3 +1,4 @@
+using System.Net;
 using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Init;
@@ -20,6 +21,25 @@ internal sealed class DirectoryUpdate(ClusterDirectory directory, CommandContext
         IEnumerable<HostDirectory> described = hosts.Where(host => cluster.Datacenters.Any(each => each.Name == host.Datacenter));
         if (Change(described, host => host.Update(cluster, gossipKey ?? host.GossipKey)) is { } names)
             context.Out.WriteLine($"Updated {HostDirectory.AgentFile} of {names}. Copy it to each host before the agent's next start.");
+    }
+
+    /// <summary>Gives a host another address, in its own configuration and in the other hosts' join addresses.</summary>
+    /// <exception cref="CommandException">A file cannot be written.</exception>
+    public void Move(HostDirectory host, IPAddress address)
+    {
+        ClusterDescription cluster = directory.ReadCluster();
+        try
+        {
+            host.MoveTo(address);
+        }
+        catch (Exception ex) when (GoErrors.IsFileError(ex))
+        {
+            throw new CommandException(GoErrors.File("update", host.Location, ex));
+        }
+
+        if (host.Role != HostRole.Voter) return;
+        cluster = cluster.With(cluster.Get(host.Datacenter).WithoutServer(host.Address).WithServers([address]));
+        Save(cluster, HostDirectory.ReadAll(directory.Hosts, context.Error), gossipKey: null);
     }
 
     /// <summary>Ensures that a server reinstalled from its directory only joins. Call only if the datacenter has a leader.</summary>

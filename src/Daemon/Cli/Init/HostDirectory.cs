@@ -90,6 +90,9 @@ internal sealed partial class HostDirectory
     /// <summary>Returns the content of <c>agent.hcl</c> for this host at another address.</summary>
     public string FormatAgentAt(IPAddress address) => _text.Replace($"\"{Address}\"", $"\"{address}\"", StringComparison.Ordinal);
 
+    /// <summary>Changes the address in <c>agent.hcl</c>. Read the directory again afterwards.</summary>
+    public void MoveTo(IPAddress address) => Save(FormatAgentAt(address));
+
     /// <summary>Deletes everything that lets this server form a new cluster. Returns whether there was anything.</summary>
     public bool DeleteBootstrapSettings()
     {

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Cli.Acl;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Storage.Records;
@@ -8,11 +9,11 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Cli.Init;
 
 /// <summary>
-/// Creates and deletes the hosts' tokens. All of them are global, so every request goes to the primary datacenter. Methods throw
-/// <see cref="CommandException"/> if a request fails.
+/// Creates and deletes the hosts' tokens. Methods throw <see cref="CommandException"/> if a request fails.
 /// </summary>
 /// <param name="settings">The settings for a server of any datacenter, with the management token.</param>
-internal sealed class HostTokenClient(ClientSettings settings, string primary) : IDisposable
+/// <param name="location">The datacenter that stores the tokens. For those from <c>init</c>, which are global, it is the primary.</param>
+internal sealed class HostTokenClient(ClientSettings settings, string location) : IDisposable
 {
     private const string ReplicationPolicyName = "agent-replication";
 
@@ -26,7 +27,7 @@ internal sealed class HostTokenClient(ClientSettings settings, string primary) :
 
         """;
 
-    private readonly ConsulClient _client = RunningCluster.CreateClient(settings with { Datacenter = primary });
+    private readonly ConsulClient _client = RunningCluster.CreateClient(settings with { Datacenter = location });
     private readonly List<string> _createdAccessors = [];
 
     /// <summary>Creates the same tokens that the leader creates from <c>acl.initial_tokens</c> for the initial hosts.</summary>
@@ -49,24 +50,18 @@ internal sealed class HostTokenClient(ClientSettings settings, string primary) :
         }
     }
 
-    /// <summary>Returns the token's accessor ID, or null if the token does not exist.</summary>
-    public async Task<string?> FindAsync(HostToken token)
+    /// <summary>Returns the token with a secret, or null if there is none. Needs no management token.</summary>
+    public static async Task<AclToken?> FindAsync(ClientSettings settings, string secret, string description)
     {
-        using ConsulClient owner = RunningCluster.CreateClient(_client.Settings with { TokenFile = "", Token = token.Secret });
+        using ConsulClient owner = RunningCluster.CreateClient(settings with { TokenFile = "", Token = secret });
         Reply reply = await owner.GetAsync("/v1/acl/token/self");
         return reply.Status == 403 && Encoding.UTF8.GetString(reply.Body).Contains(AccessErrors.NotFound, StringComparison.Ordinal)
-            ? null : RunningCluster.Read(reply, ReadAccessor, $"reading \"{token.Description}\"");
+            ? null : RunningCluster.Read(reply, static root => AclText.Read(root, RecordInput.AclToken), $"reading \"{description}\"");
     }
 
-    /// <summary>Returns the accessor IDs of the tokens that <c>init</c> has created for any host of this name.</summary>
-    public async Task<string[]> FindByDescriptionAsync(string host)
-    {
-        string[] descriptions = [.. Enum.GetValues<HostTokenKind>().Select(kind => HostToken.Describe(kind, host))];
-        return RunningCluster.Read<string[]>(
-            await _client.GetAsync("/v1/acl/tokens"),
-            tokens => [.. tokens.Items().Where(token => descriptions.Contains(token.Text("Description"))).Select(ReadAccessor)],
-            "listing the tokens");
-    }
+    /// <summary>Returns the token's accessor ID, or null if the token does not exist.</summary>
+    public async Task<string?> FindAsync(HostToken token) =>
+        (await FindAsync(_client.Settings, token.Secret, token.Description))?.AccessorId;
 
     public async Task DeleteAsync(string accessor) =>
         RunningCluster.Check(await _client.DeleteAsync($"/v1/acl/token/{accessor}", new QueryText()), $"deleting the token {accessor}");

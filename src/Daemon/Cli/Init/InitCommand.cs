@@ -44,7 +44,7 @@ internal sealed class InitCommand : HostFilesCommand
                   -server s3=127.0.0.3
 
           To change the cluster later, see "consul-fast init SUBCOMMAND -h" for add,
-          remove, federate, sync, rebuild, renew and rotate-ca.
+          remove, federate, sync, rebuild, renew, rotate-ca and rotate-token.
         """;
 
     protected override Task ExecuteAsync(ClusterDirectory directory, string[] arguments, CommandContext context)

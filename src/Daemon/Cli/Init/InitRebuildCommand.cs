@@ -60,7 +60,8 @@ internal sealed class InitRebuildCommand : HostFilesCommand
             UsesNewestApi = voters.All(static voter => voter.ApiVersion == ApiVersion.V121.Name),
         };
         using ClusterCa ca = ClusterCa.Read(directory.Admin);
-        await using FileStream snapshot = await OpenSnapshotAsync(arguments[^1], context.Cancellation);
+        await using FileStream snapshot =
+            await OpenSnapshotAsync(arguments[^1], lost.Name, ListSecrets(directory, existing), context.Cancellation);
         await CheckIsDownAsync(directory, lost, local, servers);
         CreateFiles(directory, config, servers, voters, ca, snapshot).Write();
 
@@ -77,13 +78,25 @@ internal sealed class InitRebuildCommand : HostFilesCommand
         WarnAboutConflicts(servers, existing, ca, context.Error);
     }
 
-    /// <summary>Opens the snapshot and verifies its checksums.</summary>
-    private static async Task<FileStream> OpenSnapshotAsync(string path, CancellationToken cancellation)
+    private static string[] ListSecrets(ClusterDirectory directory, HostDirectory[] hosts) =>
+    [
+        directory.ReadToken(), .. directory.ReadRetiredTokens(),
+        .. hosts.Concat(HostDirectory.ReadAll(directory.Removed, TextWriter.Null))
+            .SelectMany(static host => host.Tokens).Select(static token => token.Secret),
+    ];
+
+    /// <summary>Opens the snapshot, and verifies its checksums and its <see cref="SnapshotOrigin"/>.</summary>
+    private static async Task<FileStream> OpenSnapshotAsync(
+        string path, string datacenter, string[] secrets, CancellationToken cancellation)
     {
         try
         {
             await using (FileStream archive = File.OpenRead(path))
-                (await SnapshotArchive.ReadAsync(archive, Path.GetTempPath(), cancellation)).Dispose();
+            {
+                using ReadSnapshot snapshot = await SnapshotArchive.ReadAsync(archive, Path.GetTempPath(), cancellation);
+                new SnapshotOrigin(snapshot.State).Check(datacenter, secrets);
+            }
+
             return File.OpenRead(path);
         }
         catch (Exception ex) when (ex is InvalidDataException or SnapshotFileException)

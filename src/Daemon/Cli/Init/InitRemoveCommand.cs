@@ -1,5 +1,4 @@
 using Consul.Fast.Daemon.Cli.Client;
-using Consul.Fast.Daemon.Cli.Credentials;
 using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Net.GoCompat;
 
@@ -35,7 +34,7 @@ internal sealed class InitRemoveCommand : ClusterDirectoryCommand
           "consul-fast init". A running agent leaves the cluster and stops. The command
           takes the host out of Raft and gossip, deletes its tokens, lowers autopilot's
           min_quorum, and moves its directory to DIR/removed. It never removes a server
-          that the quorum depends on.
+          that the quorum depends on. It names the credentials that it cannot revoke.
 
               $ consul-fast init remove s3
               $ consul-fast init remove -datacenter=dc2 -all
@@ -52,19 +51,6 @@ internal sealed class InitRemoveCommand : ClusterDirectoryCommand
         await (_all.Value
             ? RemoveDatacenterAsync(directory, description, hosts, context)
             : RemoveHostAsync(directory, description, hosts, arguments[0], context));
-    }
-
-    /// <summary>Also deletes the tokens of earlier hosts of this name, whose directories may be gone.</summary>
-    private static async Task<int> DeleteTokensAsync(HostTokenClient tokens, string name, HostDirectory? host)
-    {
-        HashSet<string> accessors = [.. await tokens.FindByDescriptionAsync(name)];
-        foreach (HostToken token in host?.Tokens ?? [])
-        {
-            if (await tokens.FindAsync(token) is { } accessor) accessors.Add(accessor);
-        }
-
-        foreach (string accessor in accessors) await tokens.DeleteAsync(accessor);
-        return accessors.Count;
     }
 
     private async Task RemoveHostAsync(
@@ -87,15 +73,15 @@ internal sealed class InitRemoveCommand : ClusterDirectoryCommand
         datacenter = datacenter.WithMembers([.. cluster.Members.Where(each => each.Name != name)], remaining);
         bool wasVoter = host?.Role == HostRole.Voter || member is { IsServer: true, IsReadReplica: false };
         if (wasVoter) await cluster.UpdateMinQuorumAsync(current => Math.Min(current, datacenter.Addresses.Count()), context.Out);
-        using var tokens = new HostTokenClient(cluster.Settings, description.Primary.Name);
-        context.Out.WriteLine($"Deleted {await DeleteTokensAsync(tokens, name, host)} tokens of {name}.");
+        var revocation = new HostRevocation(cluster.Settings, [.. new[] { description.Primary.Name, datacenter.Name }.Distinct()]);
+        context.Out.WriteLine($"Deleted {await revocation.DeleteTokensAsync(name, datacenter.Name, host)} tokens of {name}.");
+        await revocation.NameSharedTokensAsync(name, datacenter.Name, context.Out);
         var update = new DirectoryUpdate(directory, context);
         update.Save(description.With(datacenter), remaining, gossipKey: null);
         if (wasVoter) update.DeleteBootstrapSettings(remaining, datacenter.Name);
-        bool hasIssuer = File.Exists(Path.Combine(location, ClusterCa.HostIssuerFile));
         if (Directory.Exists(location)) context.Out.WriteLine($"Moved its directory to {directory.Retire(location)}.");
         context.Out.WriteLine($"Removed {name}. On that host, disable the service, and delete its configuration and data.");
-        if (hasIssuer) context.Out.WriteLine("Its issuer stays valid. If the host may be compromised, run \"consul-fast init rotate-ca\".");
+        HostRevocation.PrintAdvice(wasServer: host is { Role: not HostRole.Client } || member is { IsServer: true }, context.Out);
     }
 
     private async Task RemoveDatacenterAsync(
@@ -108,15 +94,16 @@ internal sealed class InitRemoveCommand : ClusterDirectoryCommand
         if (Array.Find(servers, static server => server.IsAlive) is { } alive)
             throw new CommandException($"{alive.Name} is alive in the WAN pool. Stop all servers of {name}, wait a minute, and retry.");
         foreach (ClusterMember server in servers) await primary.PruneAsync(server.Name, wan: true);
-        using var tokens = new HostTokenClient(primary.Settings, description.Primary.Name);
+        var revocation = new HostRevocation(primary.Settings, [description.Primary.Name]);
         foreach (HostDirectory host in hosts.Where(host => host.Datacenter == name))
         {
-            int deleted = await DeleteTokensAsync(tokens, host.Name, host);
+            int deleted = await revocation.DeleteTokensAsync(host.Name, name, host);
             context.Out.WriteLine($"Deleted {deleted} tokens of {host.Name}; moved its directory to {directory.Retire(host.Location)}.");
         }
 
         description = description with { Datacenters = [.. description.Datacenters.Where(each => each.Name != name)] };
         new DirectoryUpdate(directory, context).Save(description, hosts, gossipKey: null);
         context.Out.WriteLine($"Removed datacenter {name}.");
+        HostRevocation.PrintAdvice(wasServer: true, context.Out);
     }
 }

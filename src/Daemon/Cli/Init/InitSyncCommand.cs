@@ -15,7 +15,7 @@ internal sealed class InitSyncCommand : ClusterDirectoryCommand
         (_address, _datacenter) = (AddAddressFlag(), AddDatacenterFlag());
         _audit = Flags.Bool("audit", "Enables the audit log for all hosts of all datacenters; -audit=false disables it.");
         _restored = Flags.Bool("restored", "After a restore or rebuild from a snapshot: creates the hosts' missing tokens, deletes the "
-            + "tokens of removed hosts, and sets min_quorum to the number of servers.");
+            + "tokens of removed hosts, repeats init rotate-token, and sets min_quorum to the number of servers.");
     }
 
     public override string Name => "init sync";
@@ -39,6 +39,7 @@ internal sealed class InitSyncCommand : ClusterDirectoryCommand
         if (arguments.Length > 0) throw new CommandException($"Too many arguments (expected 0, got {arguments.Length})");
         ClusterDescription description = directory.ReadCluster();
         DatacenterDescription datacenter = description.Get(_datacenter.Value);
+        if (_restored.Value) await RestoreManagementTokenAsync(directory, datacenter, description.Primary.Name, context.Out);
         using RunningCluster cluster = await ConnectAsync(directory, datacenter, _address);
         // A datacenter that has no leader yet must keep its bootstrap settings.
         await cluster.ReadPeersAsync();
@@ -63,6 +64,16 @@ internal sealed class InitSyncCommand : ClusterDirectoryCommand
         }
 
         context.Out.WriteLine($"The files of datacenter {datacenter.Name} are up to date.");
+    }
+
+    private async Task RestoreManagementTokenAsync(
+        ClusterDirectory directory, DatacenterDescription datacenter, string primary, TextWriter output)
+    {
+        if (!File.Exists(directory.RetiredTokensFile)) return;
+        // If no server responds, the connection that follows reports why.
+        if (await RunningCluster.FindRespondingAsync(directory, GetAddresses(datacenter, _address)) is not [string address, ..]) return;
+        if (await new ManagementToken(directory, directory.CreateClientSettings(address) with { Datacenter = primary }).RestoreAsync())
+            output.WriteLine("Created the current management token, and revoked the one in the snapshot.");
     }
 
     /// <summary>Repeats the additions and removals of hosts that the restored snapshot does not contain.</summary>

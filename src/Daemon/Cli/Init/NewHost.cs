@@ -80,6 +80,20 @@ internal sealed class NewHost(string name, IPAddress address, HostRole role)
         return hosts;
     }
 
+    /// <param name="flag">Names the text in errors.</param>
+    /// <exception cref="CommandException">The text is not the IP address of one host.</exception>
+    public static IPAddress ParseHostAddress(string flag, string text)
+    {
+        IPAddress address = ParseAddress(text)
+            ?? throw new CommandException($"{flag}: {GoText.Quote(text)} is not an IP address. Give the address without a port.");
+        return IsUnicast(address) ? address
+            : throw new CommandException($"{flag}: {address} is not the address of one host. Give the address that others connect to.");
+    }
+
+    public static bool IsUnicast(IPAddress address) => address.AddressFamily == AddressFamily.InterNetwork
+        ? address.GetAddressBytes()[0] is > 0 and < FirstMulticastOctet
+        : !address.Equals(IPAddress.IPv6Any) && !address.IsIPv6Multicast;
+
     /// <summary>Returns the tokens that the servers must store for this host.</summary>
     public HostToken[] GetTokens(bool isInSecondary) =>
     [
@@ -102,10 +116,7 @@ internal sealed class NewHost(string name, IPAddress address, HostRole role)
         if (text.Split('=') is not [string name, string addressText])
             throw new CommandException($"{flag}: expected NAME=IP, such as host-1=10.0.0.1.");
         if (!IsValidName(name)) throw new CommandException($"{flag}: the name {NameRule}.");
-        IPAddress address = ParseAddress(addressText)
-            ?? throw new CommandException($"{flag}: {GoText.Quote(addressText)} is not an IP address. Give the address without a port.");
-        return IsUnicast(address) ? new NewHost(name, address, role)
-            : throw new CommandException($"{flag}: {address} is not the address of one host. Give the address that others connect to.");
+        return new NewHost(name, ParseHostAddress(flag, addressText), role);
     }
 
     /// <summary>Rejects the short and octal IPv4 forms, IPv6 zones and ports, which the runtime's parser accepts.</summary>
@@ -115,8 +126,4 @@ internal sealed class NewHost(string name, IPAddress address, HostRole role)
         if (address.AddressFamily == AddressFamily.InterNetwork) return address.ToString() == text ? address : null;
         return address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
     }
-
-    private static bool IsUnicast(IPAddress address) => address.AddressFamily == AddressFamily.InterNetwork
-        ? address.GetAddressBytes()[0] is > 0 and < FirstMulticastOctet
-        : !address.Equals(IPAddress.IPv6Any) && !address.IsIPv6Multicast;
 }

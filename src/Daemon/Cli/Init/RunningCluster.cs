@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Daemon.Cli.Credentials;
 using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Cli.Init;
@@ -34,13 +35,23 @@ internal sealed class RunningCluster(ConsulClient client, string datacenter, Clu
             {
                 // A server that has left lists only itself, and an address may have been given to a host of another datacenter.
                 if (members.Any(member => member is { IsServer: true, IsAlive: true } && member.Datacenter == datacenter))
+                {
+                    DirectoryCheck.CheckServers(directory, members);
                     return new RunningCluster(client, datacenter, members);
+                }
+
                 error = $"{address} knows no running server of datacenter {datacenter}";
             }
 
             client.Dispose();
             if (reply.Status == 403 || members is [])
-                throw new CommandException($"{address} does not accept {directory.TokenFile} as a management token. {error}".TrimEnd());
+            {
+                string advice = !File.Exists(directory.RetiredTokensFile) ? ""
+                    : "\nIf a snapshot from before \"init rotate-token\" was restored, run \"consul-fast init sync -restored\".";
+                throw new CommandException(
+                    $"{address} does not accept {directory.TokenFile} as a management token. {error}".TrimEnd() + advice);
+            }
+
             errors.Add(error);
         }
 

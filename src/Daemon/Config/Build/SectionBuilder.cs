@@ -50,6 +50,7 @@ internal sealed class SectionBuilder(ConfigReader reader, ConfigEnvironment envi
         MaxStateLevel = ReadMaxStateLevel(),
         SessionTtlMin = PositiveDuration("session_ttl_min"),
         RejoinAgeMax = LaterSettings.ReadDuration(reader, "server_rejoin_age_max") ?? version.DefaultRejoinAgeMax,
+        RejoinAgeMaxIsConfigured = LaterSettings.ReadDuration(reader, "server_rejoin_age_max") is not null,
         RpcHoldTimeout = reader.Duration("performance.rpc_hold_timeout"),
         LeaveDrainTime = reader.Duration("performance.leave_drain_time"),
         BalancesXdsStreams = reader.Flag("performance.enable_xds_load_balancing"),

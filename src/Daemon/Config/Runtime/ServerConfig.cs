@@ -54,8 +54,11 @@ internal sealed record ServerConfig
         return wait < MaxQueryTime ? wait : MaxQueryTime;
     }
 
-    /// <summary>The longest downtime after which a server starts on its existing data; zero for no limit.</summary>
+    /// <summary>The longest downtime after which a server rejoins with its existing data; zero for no limit.</summary>
     public TimeSpan RejoinAgeMax { get; init; }
+
+    /// <summary>Whether the operator has set <see cref="RejoinAgeMax"/>, so that it applies even if the whole cluster was down.</summary>
+    public bool RejoinAgeMaxIsConfigured { get; init; }
 
     /// <summary>Whether the server serves event streams.</summary>
     public bool EnableStreaming { get; init; }

@@ -71,7 +71,8 @@ internal static partial class KeyTable
         new("reporting.license.enabled", KeyType.Bool, KeyEffect.Enterprise),
         new("reporting.snapshot_retention_time", KeyType.Duration, KeyEffect.Enterprise),
         new("server_rejoin_age_max", KeyType.Duration, ComputedDefault: "`168h` with `api_version = \"1.21\"`",
-            Description: "A server that has been stopped for longer does not start on its existing data. Must be at least `6h`."),
+            Description: "A server that has been stopped for longer does not start on its existing data. Must be at least `6h`. "
+                + "The default only keeps such a server out of a cluster that has removed it."),
         new("telemetry.certificate", KeyType.Block, KeyEffect.NotYet),
         new("telemetry.certificate.cache_duration", KeyType.Duration, KeyEffect.NotYet),
         new("telemetry.certificate.critical_threshold_days", KeyType.Int, KeyEffect.NotYet),

@@ -47,30 +47,12 @@ internal sealed record ClientRenewalRules(
 
     private void CheckNames(string[] names, IPAddress[] addresses, string[] required)
     {
-        if (names.FirstOrDefault(IsServerName) is { } name)
+        var servers = new ServerIdentities(Domain, Servers);
+        if (names.FirstOrDefault(servers.IsServerName) is { } name)
             throw new CertificateException($"the name {GoText.Quote(name)} in the current certificate could identify a server");
-        if (addresses.FirstOrDefault(IsServerAddress) is { } address)
+        if (addresses.FirstOrDefault(servers.IsServerAddress) is { } address)
             throw new CertificateException($"the address {address} in the current certificate belongs to a server");
         if (required.FirstOrDefault(wanted => !names.Contains(wanted, StringComparer.OrdinalIgnoreCase)) is { } missing)
             throw new CertificateException($"the current certificate lacks the name {GoText.Quote(missing)}");
-    }
-
-    /// <summary>Matches <c>server.DC.DOMAIN</c> of every datacenter, the names below it, and the wildcards that cover them.</summary>
-    private bool IsServerName(string name)
-    {
-        name = name.TrimEnd('.');
-        if (name.Equals("localhost", StringComparison.OrdinalIgnoreCase)) return false;
-        if (Servers.Any(server => server.Name.Equals(name, StringComparison.OrdinalIgnoreCase))) return true;
-        if (name.Contains('*', StringComparison.Ordinal)) return true;
-        return name.EndsWith($".{Domain}", StringComparison.OrdinalIgnoreCase)
-            && name[..^(Domain.Length + 1)].Split('.') is [.., var role, _] && role.Equals("server", StringComparison.OrdinalIgnoreCase);
-    }
-
-    /// <summary>Every agent's certificate has the loopback address.</summary>
-    private bool IsServerAddress(IPAddress address)
-    {
-        if (address.IsIPv4MappedToIPv6) address = address.MapToIPv4();
-        return !address.Equals(IPAddress.Loopback) && !address.Equals(IPAddress.IPv6Loopback)
-            && Servers.Any(server => server.Address.Equals(address));
     }
 }

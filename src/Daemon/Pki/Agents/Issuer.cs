@@ -15,6 +15,8 @@ internal sealed class Issuer
 
     public CaHistory History { get; }
 
+    public DateTimeOffset NotBefore => Validity.GetStart(_chain[0]);
+
     public DateTimeOffset NotAfter => Validity.GetExpiry(_chain[0]);
 
     /// <summary>Creates an issuer that expires with its CA.</summary>
@@ -41,10 +43,11 @@ internal sealed class Issuer
     }
 
     /// <summary>Returns a new certificate and its intermediates, in PEM.</summary>
-    /// <exception cref="CertificateException">The issuer has expired.</exception>
+    /// <exception cref="CertificateException">The issuer has expired, or is not valid yet.</exception>
     public string Certify(CertificateNaming naming, PublicKey key, DateTimeOffset now, TimeSpan lifetime)
     {
         if (NotAfter <= now) throw new CertificateException($"the CA expired at {NotAfter:u}; run \"consul-fast init rotate-ca\"");
+        if (NotBefore > now) throw new CertificateException($"the issuer is not valid before {NotBefore:u}; check this server's clock");
         string chain = CertificateChains.ToPem(_chain);
         using var ca = SigningCa.Read(chain, _key);
         return ca.Certify(naming, key, new Validity(now, now + lifetime).Backdate()) + chain;

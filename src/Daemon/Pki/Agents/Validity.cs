@@ -18,6 +18,8 @@ internal readonly record struct Validity(DateTimeOffset IssuedAt, DateTimeOffset
             ? throw new CertificateException($"-days must be between 1 and {daysMax}, not {days}") : new(now, now.AddDays(days));
     }
 
+    public static DateTimeOffset GetStart(X509Certificate2 certificate) => certificate.NotBefore.ToUniversalTime();
+
     public static DateTimeOffset GetExpiry(X509Certificate2 certificate) => certificate.NotAfter.ToUniversalTime();
 
     public Validity Backdate() => this with { NotBefore = IssuedAt - ClockTolerance };

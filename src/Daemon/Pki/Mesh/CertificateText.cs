@@ -48,6 +48,20 @@ internal static class CertificateText
         return (certificate.NotBefore.ToUniversalTime(), certificate.NotAfter.ToUniversalTime());
     }
 
+    /// <summary>Returns the expiry of the first certificate among any PEM blocks, or null if there is no readable one.</summary>
+    public static DateTimeOffset? FindExpiry(string pem)
+    {
+        try
+        {
+            using var certificate = X509Certificate2.CreateFromPem(pem);
+            return certificate.NotAfter.ToUniversalTime();
+        }
+        catch (CryptographicException)
+        {
+            return null;
+        }
+    }
+
     /// <summary>Returns the certificate's fingerprint, which is used as the ID of a CA root.</summary>
     public static string Fingerprint(X509Certificate2 certificate) => Hex(certificate.GetCertHash());
 

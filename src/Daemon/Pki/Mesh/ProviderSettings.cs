@@ -8,6 +8,9 @@ internal sealed record ProviderSettings
 {
     public const string IntermediateKey = "IntermediateCertTTL";
 
+    /// <summary>The key of <see cref="RotationId"/>, which Consul ignores.</summary>
+    public const string RotationKey = "RotationID";
+
     private static readonly TimeSpan s_leafMin = TimeSpan.FromHours(1);
     private static readonly TimeSpan s_leafMax = TimeSpan.FromDays(365);
 
@@ -31,6 +34,9 @@ internal sealed record ProviderSettings
 
     /// <summary>The PEM root certificate; empty to generate one.</summary>
     public string RootCertificate { get; private init; } = "";
+
+    /// <summary>Any text. A new value that is not empty replaces a generated root and its key.</summary>
+    public string RotationId { get; private init; } = "";
 
     /// <summary>The maximum number of CSRs signed per second. If zero or less, <see cref="SignaturesAtOnce"/> applies instead.</summary>
     public double SignaturesPerSecond { get; private init; }
@@ -62,6 +68,7 @@ internal sealed record ProviderSettings
             KeyBits = (int)Math.Clamp(fields.Number("PrivateKeyBits", 256), 0, int.MaxValue),
             PrivateKey = fields.Text("PrivateKey", ""),
             RootCertificate = fields.Text("RootCert", ""),
+            RotationId = fields.Text(RotationKey, ""),
             SignaturesPerSecond = fields.Number("CSRMaxPerSecond", 50),
             SignaturesAtOnce = (int)Math.Clamp(fields.Number("CSRMaxConcurrent", 0), 0, int.MaxValue),
         };

@@ -44,6 +44,9 @@ internal sealed class ClusterJoin(
     /// </summary>
     public Task FirstLanAttempt => _firstLanAttempt.Task;
 
+    /// <summary>Null if only the configured addresses are joined.</summary>
+    private LastKnownServers? LastServers { get; init; }
+
     /// <summary>Returns whether the agent has LAN addresses to try at startup. Call before the LAN pool starts.</summary>
     public static bool JoinsAtStart(AgentConfig config) =>
         config.Join.RetryLan.Count + config.Join.StartLan.Count > 0 || File.Exists(PoolOptions.LanSnapshotPath(config));
@@ -59,7 +62,10 @@ internal sealed class ClusterJoin(
         var systemd = new SystemdNotifier(Environment.GetEnvironmentVariable(SystemdNotifier.Variable) ?? "");
         var join = new ClusterJoin(
             config, Joiner("LAN", pools.Lan, loggers.CreateLogger($"{parent}.lan")), wan,
-            new JoinGoal(config, pools.Lan, pools.Wan, hasLeader), discovery, systemd, time, logger, exhausted);
+            new JoinGoal(config, pools.Lan, pools.Wan, hasLeader), discovery, systemd, time, logger, exhausted)
+        {
+            LastServers = pools.LastServers,
+        };
         pools.LanEvents.MemberChanged += change =>
         {
             if (change.Kind == MemberEventKind.Join && change.Member.Name != config.Node.Name) join._hasPeer.TrySetResult();
@@ -77,7 +83,10 @@ internal sealed class ClusterJoin(
     public void StartRetrying(Task rejoining)
     {
         JoinConfig join = config.Join;
-        var retryLan = new RetryJoin(new("LAN", join.RetryLan, join.RetryIntervalLan, join.RetryMaxLan), discovery, time, logger);
+        var retryLan = new RetryJoin(new("LAN", join.RetryLan, join.RetryIntervalLan, join.RetryMaxLan), discovery, time, logger)
+        {
+            Fallback = stop => LastServers?.JoinAsync(lan.RejoinAsync, stop) ?? Task.FromResult(0),
+        };
         var retryWan = new RetryJoin(new("WAN", join.RetryWan, join.RetryIntervalWan, join.RetryMaxWan), discovery, time, logger);
         Task ofLan = RetryAsync(retryLan, JoinLanAsync, lan, goal.CheckLan);
         Task ofWan = config.Server.Enabled ? RetryAsync(retryWan, JoinWanAsync, wan, goal.CheckWan) : Task.CompletedTask;

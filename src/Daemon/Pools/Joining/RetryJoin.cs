@@ -24,6 +24,9 @@ internal sealed class RetryJoin(RetryJoinOptions options, IServerDiscovery disco
 
     private readonly TaskCompletionSource _firstAttempt = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    /// <summary>Runs after the addresses of each attempt, and returns the number of further members that it has joined.</summary>
+    public Func<CancellationToken, Task<int>> Fallback { get; init; } = static _ => Task.FromResult(0);
+
     /// <summary>Completes when <see cref="RunAsync"/> has tried every address once, with any result.</summary>
     public Task FirstAttempt => options.Addresses.Count == 0 ? Task.CompletedTask : _firstAttempt.Task;
 
@@ -82,6 +85,8 @@ internal sealed class RetryJoin(RetryJoinOptions options, IServerDiscovery disco
     {
         IReadOnlyList<string> addresses = await discovery.ExpandAsync(options.Name, options.Addresses, logger, cancellation)
             .ConfigureAwait(false);
-        return addresses.Count > 0 ? await join(addresses, cancellation).ConfigureAwait(false) : JoinOutcome.Failed("No servers to join");
+        JoinOutcome outcome = addresses.Count > 0
+            ? await join(addresses, cancellation).ConfigureAwait(false) : JoinOutcome.Failed("No servers to join");
+        return await Fallback(cancellation).ConfigureAwait(false) is > 0 and int more ? new(outcome.Joined + more, null) : outcome;
     }
 }

@@ -12,6 +12,9 @@ internal static class ConnectCaMethods
 
     public const string StateIsReadOnly = "CA Provider State is read-only";
 
+    /// <summary>How a server's report names the active root when only a rotation solves its problem.</summary>
+    public const string RootName = "the root certificate";
+
     public static readonly ServiceMethod<DcSpecificRequest, IndexedCARoots> Roots = new(
         "ConnectCA.Roots", MethodRoute.Read, RpcScheduling.ThreadPool,
         DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read, IndexedCARootsCodec.WriteReply, IndexedCARootsCodec.ReadReply)

@@ -24,6 +24,9 @@ internal sealed class ServerAdmission(
     /// <summary>The servers that were not admitted, by name.</summary>
     private readonly ConcurrentDictionary<string, Rejection> _rejected = new(StringComparer.Ordinal);
 
+    /// <inheritdoc cref="AbsenceGuard.IsRetired"/>
+    public Func<ServerTags, bool> IsRetired { get; init; } = static _ => false;
+
     private ClusterConfiguration Configuration => consensus.Configuration.Configuration;
 
     /// <returns>Null if the server may be added, otherwise the reason for rejecting it.</returns>
@@ -64,7 +67,16 @@ internal sealed class ServerAdmission(
     private async ValueTask<Rejection?> InspectAsync(ServerTags server, CancellationToken cancellation)
     {
         if (NewerConsul.Check(server) is { } incompatible) return new Rejection(incompatible, IsEstablished: false);
-        if (server.Cluster.Length > 0 || Configuration.Servers.Any(member => member.Id == server.Id)) return null;
+        if (Configuration.Servers.Any(member => member.Id == server.Id)) return null;
+        if (IsRetired(server))
+        {
+            return new Rejection(
+                "not adding the server to Raft, because it has been stopped for longer than server_rejoin_age_max; "
+                + "if it is meant to rejoin, restart it with an empty data directory",
+                IsEstablished: false);
+        }
+
+        if (server.Cluster.Length > 0) return null;
         // A server that lost the race to bootstrap from the same snapshot has only the state that this cluster began with.
         if (server.RestoreChecksum.Length > 0 && server.RestoreChecksum == lan.Local.Tag(ServerTags.RestoreTag)) return null;
         using var timeout = new CancellationTokenSource(s_probeTimeout, time);

@@ -13,6 +13,7 @@ internal sealed class ServerFence
     private readonly ClusterIdentity _cluster;
     private readonly string _node;
     private string? _establishedServer;
+    private string? _absence;
     private volatile string? _reason;
 
     public ServerFence(ClusterIdentity cluster, string node)
@@ -40,6 +41,14 @@ internal sealed class ServerFence
         Refresh();
     }
 
+    /// <summary>Fences this server after a long downtime; see <see cref="AbsenceGuard"/>.</summary>
+    /// <param name="cause">Continues a sentence that starts with the server's name; null once the server may serve.</param>
+    public void SetAbsence(string? cause)
+    {
+        lock (_gate) _absence = cause;
+        Refresh();
+    }
+
     private void Refresh()
     {
         bool isRaised;
@@ -61,7 +70,7 @@ internal sealed class ServerFence
                 + "stop it, move the raft directory out of its data directory, and start it again to rejoin the recovered cluster";
         }
 
-        return _establishedServer is null ? null
+        return _establishedServer is null ? _absence
             : $"bootstrapped its own cluster, but its gossip pool has an established cluster with server {_establishedServer}, so it "
                 + "rejects requests; stop it, remove bootstrap and bootstrap_expect = 1 from its configuration, "
                 + "and move the raft directory out of its data directory";

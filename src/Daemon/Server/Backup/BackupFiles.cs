@@ -38,12 +38,17 @@ internal sealed class BackupFiles(string directory, string node)
         return [.. found.OrderByDescending(static each => each.Time)];
     }
 
-    /// <summary>Returns the snapshots that exceed the retention count or age. Never includes the newest snapshot.</summary>
+    /// <summary>
+    /// Returns the snapshots that exceed the retention count or age. Never includes the newest snapshot. Those from a time when the clock
+    /// was ahead count separately, or they would displace every new snapshot.
+    /// </summary>
     /// <param name="files">The snapshots, newest first.</param>
     /// <param name="retain">The number of snapshots to retain, or 0 for no limit.</param>
     /// <param name="retainTime">The maximum age, or zero for no limit.</param>
     public static IEnumerable<string> Outdated(
-        IReadOnlyList<(string Path, DateTime Time)> files, int retain, TimeSpan retainTime, DateTime now) => files
-        .Skip(1).Where((each, index) => (retain > 0 && index + 1 >= retain) || (retainTime > TimeSpan.Zero && now - each.Time > retainTime))
-        .Select(static each => each.Path);
+        IReadOnlyList<(string Path, DateTime Time)> files, int retain, TimeSpan retainTime, DateTime now) =>
+        from series in files.GroupBy(each => each.Time > now)
+        from file in series.Index().Skip(1)
+        where (retain > 0 && file.Index >= retain) || (retainTime > TimeSpan.Zero && now - file.Item.Time > retainTime)
+        select file.Item.Path;
 }

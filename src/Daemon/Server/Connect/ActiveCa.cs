@@ -21,8 +21,9 @@ internal sealed class ActiveCa
         _roots = CertificateChains.Parse(root.RootCert, "the CA root");
         _intermediates = [.. (root.IntermediateCerts ?? []).SelectMany(static pem => CertificateChains.Parse(pem, "an intermediate"))];
         Intermediate = RootRecord.FindIntermediate(root);
-        (DateTimeOffset start, SignerExpiry) = CertificateText.ReadValidity(Intermediate ?? root.RootCert);
-        RenewalDue = Intermediate is null ? DateTimeOffset.MaxValue : start + ((SignerExpiry - start) / 2);
+        (SignerStart, SignerExpiry) = CertificateText.ReadValidity(Intermediate ?? root.RootCert);
+        RenewalDue = Intermediate is null ? DateTimeOffset.MaxValue : SignerStart + ((SignerExpiry - SignerStart) / 2);
+        RootStart = Validity.GetStart(_roots[0]);
         RootExpiry = GetExpiry(_roots[0]);
     }
 
@@ -33,13 +34,21 @@ internal sealed class ActiveCa
     /// <summary>The intermediate that signs leaf certificates, in PEM; null if the root signs them.</summary>
     public string? Intermediate { get; }
 
+    public DateTimeOffset RootStart { get; }
+
     public DateTimeOffset RootExpiry { get; }
+
+    /// <summary>The start of the certificate that signs leaf certificates.</summary>
+    public DateTimeOffset SignerStart { get; }
 
     /// <summary>The expiry of the certificate that signs leaf certificates.</summary>
     public DateTimeOffset SignerExpiry { get; }
 
     /// <summary>When half of the intermediate's lifetime has passed.</summary>
     public DateTimeOffset RenewalDue { get; }
+
+    /// <summary>Returns whether an intermediate signs, and has expired or was issued while a clock was ahead.</summary>
+    public bool HasInvalidIntermediate(DateTimeOffset now) => Intermediate is not null && (now < SignerStart || now >= SignerExpiry);
 
     /// <summary>
     /// Verifies a leaf certificate from the provider, and appends the unexpired intermediates. Must not be called concurrently. A start of

@@ -15,7 +15,7 @@ namespace Consul.Fast.Daemon.Server.Connect;
 /// </summary>
 /// <remarks>
 /// The ID omits the key type, because Consul 1.10 and older versions of Consul.Fast must find the keys when they become the leader. A root
-/// with a new key type is therefore generated under a staging ID, and moved once it is active. Later Consul versions store their keys under
+/// with a new key is therefore generated under a staging ID, and moved once it is active. Later Consul versions store their keys under
 /// that staging ID, so the keys in their snapshots are moved too.
 /// </remarks>
 internal sealed class BuiltInProvider : ICaProvider

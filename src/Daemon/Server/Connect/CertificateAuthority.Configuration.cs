@@ -84,7 +84,7 @@ internal sealed partial class CertificateAuthority
 
         if (provider is not BuiltInProvider builtIn) return await RotateAsync(term, provider, requested);
         return await MoveStagedKeyAsync(term, builtIn) ?? (NeedsNewRootKey(term, builtIn)
-            ? await RotateKeyTypeAsync(term, builtIn, requested) : await RotateAsync(term, provider, requested));
+            ? await RotateKeyAsync(term, builtIn, requested) : await RotateAsync(term, provider, requested));
     }
 
     /// <summary>Stops the provider that a configuration change has left unused, and deletes its keys where that is safe.</summary>

@@ -1,5 +1,6 @@
+using Consul.Fast.Daemon.Pki;
 using Consul.Fast.Daemon.Pki.Mesh;
-using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Net.Tasks;
 
@@ -10,8 +11,8 @@ internal sealed partial class CertificateAuthority
 {
     private static readonly TimeSpan s_gaugeInterval = TimeSpan.FromSeconds(5);
 
-    /// <summary>A root is never renewed, so an operator needs time to rotate it.</summary>
-    private static readonly TimeSpan s_rootWarningTime = TimeSpan.FromDays(30);
+    /// <summary>A new root is not backdated, so it starts in the future for a successor whose clock is slightly behind.</summary>
+    private static readonly TimeSpan s_rootStartTolerance = TimeSpan.FromMinutes(1);
 
     /// <summary>Returns the leader's view of the CA, with each message on one line. Never contacts the provider.</summary>
     public CaHealth GetHealth()
@@ -19,17 +20,26 @@ internal sealed partial class CertificateAuthority
         if (_term is not { } term) return default;
         if (term.Active is not { } active) return new CaHealth(ToLine(term.Error));
         CaHealth provider = active.Provider.Health;
-        TimeSpan rootLeft = active.RootExpiry - context.Now;
-        string? expired = rootLeft <= TimeSpan.Zero ? "the root certificate has expired; rotate it with ForceWithoutCrossSigning"
-            : active.SignerExpiry <= context.Now ? $"the intermediate certificate has expired; {term.Error ?? "it will be renewed"}" : null;
-        string? expiring = rootLeft > s_rootWarningTime ? null
-            : $"the root certificate expires in {GoDuration.Format(TimeSpan.FromMinutes((long)rootLeft.TotalMinutes))}; rotate it";
-        string[] warnings = [.. new[] { provider.Warning, term.Error, expiring, DescribeOlderServers() }.OfType<string>()];
+        string? expiring = active.RootExpiry - context.Now > ExpiryKind.MeshRoot.Notice ? null
+            : $"{ConnectCaMethods.RootName} expires at {active.RootExpiry:u}; rotate it";
+        string[] warnings = [.. new[] { provider.Warning, term.Error, DescribeOlderServers(), expiring }.OfType<string>()];
         return provider with
         {
-            Error = ToLine(expired ?? provider.Error),
+            Error = ToLine(DescribeInvalidCertificate(active, term.Error) ?? provider.Error),
             Warning = warnings.Length == 0 ? null : ToLine(string.Join("; ", warnings)),
         };
+    }
+
+    /// <summary>A root is never replaced automatically, because the wrong clock may be this server's.</summary>
+    private string? DescribeInvalidCertificate(ActiveCa active, string? renewalError)
+    {
+        DateTimeOffset now = context.Now;
+        if (active.RootExpiry <= now) return $"{ConnectCaMethods.RootName} has expired; rotate it";
+        if (active.RootStart > now + s_rootStartTolerance)
+            return $"{ConnectCaMethods.RootName} is not valid before {active.RootStart:u}; if this server's clock is correct, rotate it";
+        if (!active.HasInvalidIntermediate(now)) return null;
+        string problem = now < active.SignerStart ? "is not valid yet" : "has expired";
+        return $"the intermediate certificate {problem}; {renewalError ?? "it will be renewed"}";
     }
 
     private static string? ToLine(string? text) =>
@@ -49,7 +59,12 @@ internal sealed partial class CertificateAuthority
 
     private async Task ReportAsync(CancellationToken leading)
     {
-        do Report(Active);
+        do
+        {
+            Report(Active);
+            // The timer of the next check does not follow a step of the wall clock.
+            if (_term is { Error: null, Active: { } active } term && active.HasInvalidIntermediate(context.Now)) term.RequestCheck();
+        }
         while (await context.Server.Time.SleepAsync(s_gaugeInterval, leading));
         Report(active: null);
     }
@@ -57,8 +72,8 @@ internal sealed partial class CertificateAuthority
     private void Report(ActiveCa? active)
     {
         IMetrics metrics = context.Server.Metrics;
-        metrics.SetGauge("mesh.active-root-ca.expiry", (active?.RootExpiry - context.Now)?.TotalSeconds ?? double.NaN);
-        metrics.SetGauge("mesh.active-signing-ca.expiry", (active?.SignerExpiry - context.Now)?.TotalSeconds ?? double.NaN);
-        metrics.SetGauge("mesh.ca.vault.token.ttl", active?.Provider.Health.TokenTtl?.TotalSeconds ?? double.NaN);
+        metrics.SetGauge(ExpiryKind.MeshRoot.Gauge, (active?.RootExpiry - context.Now)?.TotalSeconds ?? double.NaN);
+        metrics.SetGauge(ExpiryKind.MeshIntermediate.Gauge, (active?.SignerExpiry - context.Now)?.TotalSeconds ?? double.NaN);
+        metrics.SetGauge(ExpiryKind.VaultToken.Gauge, active?.Provider.Health.TokenTtl?.TotalSeconds ?? double.NaN);
     }
 }

@@ -54,7 +54,8 @@ internal sealed partial class CertificateAuthority
 
     private async ValueTask<string?> RenewAsync(CaTerm term)
     {
-        if (term.Active is not { } active || context.Now < active.RenewalDue) return null;
+        DateTimeOffset now = context.Now;
+        if (term.Active is not { } active || (now < active.RenewalDue && !active.HasInvalidIntermediate(now))) return null;
         string? error = context.IsPrimary
             ? await InstallAsync(term, active.Provider, context.State.ActiveCaRoot!, change: null, isRenewal: true)
             : await SignUnderPrimaryAsync(term, active.Provider, change: null, isRenewal: true);

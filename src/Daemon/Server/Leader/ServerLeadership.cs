@@ -5,7 +5,8 @@ namespace Consul.Fast.Daemon.Server.Leader;
 
 /// <summary>A server's leader loop, with the components that manage the cluster's membership and session TTLs.</summary>
 internal sealed record ServerLeadership(
-    LeaderLoop Loop, SessionTimers Sessions, ClusterIdAssigner ClusterId, ServerAutopilot Autopilot, ClusterGuard Guard)
+    LeaderLoop Loop, SessionTimers Sessions, ClusterIdAssigner ClusterId, ServerAutopilot Autopilot, ClusterGuard Guard,
+    AbsenceGuard Absence)
 {
     /// <param name="routines">The subsystems' leader routines, which start after the cluster ID is assigned and before autopilot.</param>
     public static ServerLeadership Create(RpcContext rpc, IReadOnlyList<ILeaderRoutine> routines)
@@ -13,7 +14,11 @@ internal sealed record ServerLeadership(
         (ServerContext server, CommandProposer commands) = (rpc.Server, rpc.Commands);
         (ServerDependencies agent, ServerRaft raft, ILogger logger) = (server.Agent, server.Raft, server.Logger);
         var history = new MemberHistory(ServerStorage.FilePath(agent.Config, "member-history"), raft.Storage.IsEmpty, logger);
-        var admission = new ServerAdmission(raft.Node, agent.Lan, history, server.Network.Probe, raft.Fence, server.Time);
+        var absence = new AbsenceGuard(server);
+        var admission = new ServerAdmission(raft.Node, agent.Lan, history, server.Network.Probe, raft.Fence, server.Time)
+        {
+            IsRetired = absence.IsRetired,
+        };
         var autopilot = new ServerAutopilot(
             agent.Config, raft.Node, agent.Lan, agent.Wan, server.Store, commands, server.Network.Probe, admission, server.Time,
             server.Metrics, agent.Loggers);
@@ -41,6 +46,6 @@ internal sealed record ServerLeadership(
         var guard = new ClusterGuard(
             raft.Node, history, admission, raft.Peers, raft.Fence, member => loop.OnMemberChanged(member, isReap: false), server.Time,
             logger);
-        return new ServerLeadership(loop, sessions, clusterId, autopilot, guard);
+        return new ServerLeadership(loop, sessions, clusterId, autopilot, guard, absence);
     }
 }

@@ -29,7 +29,7 @@ internal sealed class PeeringCertificate(PeerContext context, RpcServices servic
     private volatile Leaf? _leaf;
     private Task _issuing = Task.CompletedTask;
     private Backoff _backoff = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(16));
-    private DateTimeOffset _retryAt;
+    private TimeSpan _retryAt;
     private volatile string _error = "no dialer has requested it by its name";
 
     private DateTimeOffset Now => context.Time.GetUtcNow();
@@ -43,7 +43,7 @@ internal sealed class PeeringCertificate(PeerContext context, RpcServices servic
         if (serverName.Equals(PeeringNames.ServerName(context.Server.Datacenter, domain), StringComparison.OrdinalIgnoreCase))
         {
             Task issuing = RefreshAsync(state);
-            if (_leaf is not { } held || held.TrustDomain != domain || held.Expiry <= Now)
+            if (_leaf is not { } held || held.TrustDomain != domain || held.Expiry <= Now || held.Start > Now)
                 await issuing.WaitAtMostAsync(s_waitMax, context.Time, CancellationToken.None);
         }
 
@@ -63,20 +63,29 @@ internal sealed class PeeringCertificate(PeerContext context, RpcServices servic
             {
                 _ = state.CaRoots(watches);
                 await RefreshAsync(state).WaitAsync(stop);
-                lock (_gate) wait = GetDue(state) - Now;
+                lock (_gate) wait = GetTimeUntilDue(state);
             }
 
             await context.Server.Store.Watches.WaitAsync(watches, state.Version, wait > TimeSpan.Zero ? wait : TimeSpan.Zero, stop);
         }
     }
 
-    private DateTimeOffset GetDue(ClusterState state) =>
-        _leaf is { } leaf && leaf.RootId == state.ActiveCaRoot?.Id && leaf.RenewAt > _retryAt ? leaf.RenewAt : _retryAt;
+    /// <summary>A certificate that is not valid yet was signed while a clock was ahead, and is due immediately.</summary>
+    private TimeSpan GetTimeUntilDue(ClusterState state)
+    {
+        (DateTimeOffset now, TimeSpan backoff) = (Now, _retryAt - context.Now);
+        return _leaf is { } leaf && leaf.RootId == state.ActiveCaRoot?.Id && leaf.Start <= now && leaf.RenewAt - now > backoff
+            ? leaf.RenewAt - now : backoff;
+    }
 
     /// <summary>Starts a signing request if one is due and none is in flight. Returns the request that is in flight.</summary>
     private Task RefreshAsync(ClusterState state)
     {
-        lock (_gate) return _issuing.IsCompleted && GetDue(state) <= Now ? _issuing = Task.Run(() => IssueAsync(state)) : _issuing;
+        lock (_gate)
+        {
+            if (_issuing.IsCompleted && GetTimeUntilDue(state) <= TimeSpan.Zero) _issuing = Task.Run(() => IssueAsync(state));
+            return _issuing;
+        }
     }
 
     private async Task IssueAsync(ClusterState state)
@@ -88,7 +97,7 @@ internal sealed class PeeringCertificate(PeerContext context, RpcServices servic
         {
             if (error is null) _backoff.Reset();
             // A success also waits, in case the certificate is already due.
-            _retryAt = Now + (backoff = _backoff.Next());
+            _retryAt = context.Now + (backoff = _backoff.Next());
         }
 
         if (error is not null) PeerStreamLog.SigningFailed(context.Logger, backoff, _error = error);
@@ -108,8 +117,10 @@ internal sealed class PeeringCertificate(PeerContext context, RpcServices servic
         // During a rotation, the new root is published shortly before it signs.
         if (CertificateChains.Build([tls.Certificate!, .. tls.Intermediates], CertificateChains.Parse(root.RootCert, "the root")) is [])
             return "the certificate is not from the active root";
-        (DateTimeOffset now, DateTimeOffset expiry) = (Now, CertificateText.ReadValidity(signed.Value).End);
-        _leaf = new Leaf(tls, trustDomain, root.Id, now + ((expiry - now) / 2), expiry);
+        (DateTimeOffset start, DateTimeOffset expiry) = CertificateText.ReadValidity(signed.Value);
+        if (_leaf is { } held && held.RootId == root.Id && held.Start > Now && start >= held.Start)
+            return "neither the current nor a new certificate is valid yet; compare this server's clock with the leader's";
+        _leaf = new Leaf(tls, trustDomain, root.Id, start, expiry);
         return null;
     }
 
@@ -132,5 +143,8 @@ internal sealed class PeeringCertificate(PeerContext context, RpcServices servic
     }
 
     /// <param name="RootId">The root that was active when the certificate was requested.</param>
-    private sealed record Leaf(TlsContext Tls, string TrustDomain, string RootId, DateTimeOffset RenewAt, DateTimeOffset Expiry);
+    private sealed record Leaf(TlsContext Tls, string TrustDomain, string RootId, DateTimeOffset Start, DateTimeOffset Expiry)
+    {
+        public DateTimeOffset RenewAt => Start + ((Expiry - Start) / 2);
+    }
 }

@@ -51,12 +51,13 @@ internal sealed class AgentLogging : ILoggerFactory, IAsyncDisposable
     public IReadOnlyList<ITelemetrySink> Sinks => _pumps;
 
     /// <summary>Creates the logger factory and outputs from the configuration.</summary>
+    /// <param name="isJournal">See <see cref="StreamLogOutput.IsJournal"/>.</param>
     /// <exception cref="ConfigException">The level or the facility is unknown, or the file cannot be written.</exception>
-    public static AgentLogging Create(LoggingConfig config, Stream standardOutput, TimeProvider? time = null)
+    public static AgentLogging Create(LoggingConfig config, Stream standardOutput, TimeProvider? time = null, bool isJournal = false)
     {
         time ??= TimeProvider.System;
         (LogLevel level, int? facility) = Parse(config);
-        List<ILogOutput> outputs = [new StreamLogOutput(standardOutput)];
+        List<ILogOutput> outputs = [new StreamLogOutput(standardOutput) { IsJournal = isJournal }];
         if (facility is not null) outputs.Add(new SyslogOutput(facility.Value));
         if (config.File.Length > 0)
         {

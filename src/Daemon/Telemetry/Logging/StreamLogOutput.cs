@@ -10,12 +10,20 @@ internal sealed class StreamLogOutput(Stream stream, string name = "stdout") : I
 
     public string Name => name;
 
+    /// <summary>Whether the stream leads to systemd's journal, so that each line starts with its <see cref="JournalPriority"/>.</summary>
+    public bool IsJournal { get; init; }
+
     public TimeSpan RetryInterval => TimeSpan.Zero;
 
     public int Write(ReadOnlySpan<LogLine> lines, out string? error)
     {
         _joined.ResetWrittenCount();
-        foreach (LogLine line in lines) _joined.Write(line.Text);
+        foreach (LogLine line in lines)
+        {
+            if (IsJournal) JournalPriority.Write(_joined, line.Level, line.Text);
+            else _joined.Write(line.Text);
+        }
+
         try
         {
             stream.Write(_joined.WrittenSpan);

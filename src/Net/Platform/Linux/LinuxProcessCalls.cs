@@ -16,6 +16,8 @@ internal sealed partial class LinuxProcessCalls : IProcessCalls
 
     public bool IsOutputRead() => StandardStreams.IsOutputRead();
 
+    public bool IsSocket(int descriptor, string inode) => new FileInfo($"/proc/self/fd/{descriptor}").LinkTarget == $"socket:[{inode}]";
+
     public void StopIgnoring(PosixSignal signal) => SignalActions.StopIgnoring(SignalNumber.Get(signal));
 
     public unsafe void ReleasePages(byte[] array)

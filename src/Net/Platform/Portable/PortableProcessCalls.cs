@@ -11,6 +11,8 @@ internal sealed class PortableProcessCalls : IProcessCalls
 
     public bool IsOutputRead() => true;
 
+    public bool IsSocket(int descriptor, string inode) => false;
+
     public void StopIgnoring(PosixSignal signal)
     {
         // .NET cannot change the disposition that a process inherited.

@@ -21,11 +21,11 @@ internal sealed record MeshLeaf(string Chain, string PrivateKey, string TrustedR
         string.Concat(roots.GetProperty("Roots").EnumerateArray().Select(root => root.GetProperty("RootCert").GetString()!.Trim() + "\n"));
 
     /// <summary>Returns why a peer would reject the certificate as the service's, or null.</summary>
-    public string? FindProblem(string service, TimeProvider time)
+    public string? FindProblem(string service, TimeProvider time, string datacenter = "dc1")
     {
         // This throws unless the key belongs to the certificate.
         using var leaf = X509Certificate2.CreateFromPem(Chain, PrivateKey);
-        if (leaf.RawDataMemory.Span.IndexOf(Encoding.ASCII.GetBytes($"/dc/dc1/svc/{service}")) < 0) return $"it does not name {service}";
+        if (leaf.RawDataMemory.Span.IndexOf(Encoding.ASCII.GetBytes($"/dc/{datacenter}/svc/{service}")) < 0) return $"it does not name {service}";
 
         using var chain = new X509Chain();
         X509ChainPolicy policy = chain.ChainPolicy;

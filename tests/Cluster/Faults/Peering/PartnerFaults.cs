@@ -52,6 +52,8 @@ internal sealed class PartnerFaults(Round round, PeeredCluster partner)
 
     private async Task RotateCaAsync()
     {
+        // Only an operator replaces a root that was created under a wrong clock.
+        if (round.Injects<StepClocks>()) return;
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var configuration = new { Provider = "consul", Config = new { PrivateKey = key.ExportECPrivateKeyPem() } };
         await partner.RetryAsync(ApiRequest.PutJson("connect/ca/configuration", configuration));

@@ -43,9 +43,25 @@ public sealed class LeafLifeTests
         Assert.Equal(late.AddSeconds(45), _renewal.DueAt("a", late, 0, atOnce: true));
     }
 
-    private static IssuedCert Certificate(int hours) => new()
+    [Fact]
+    public void Certificate_from_the_future_is_replaced_only_by_an_earlier_one()
     {
-        ValidAfter = GoTime.From(Start.UtcDateTime),
+        _renewal.Accept(Certificate(100), "a", Start, 0);
+        _renewal.PutOff(Start, 0.5);
+        Assert.Equal(Start.AddHours(60), _renewal.DueAt("a", Start, 0, atOnce: false));
+
+        DateTimeOffset corrected = Start.AddHours(-5);
+        Assert.Equal(corrected, _renewal.DueAt("a", corrected, 0, atOnce: false));
+        Assert.False(_renewal.IsUseless(Certificate(100, startHours: -5), "a", corrected));
+        Assert.False(_renewal.IsUseless(Certificate(100, startHours: 1), "b", corrected));
+        Assert.True(_renewal.IsUseless(Certificate(100, startHours: 1), "a", corrected));
+        _renewal.Discard(corrected, 0);
+        Assert.Equal(corrected.AddSeconds(30), _renewal.DueAt("a", corrected, 0, atOnce: false));
+    }
+
+    private static IssuedCert Certificate(int hours, int startHours = 0) => new()
+    {
+        ValidAfter = GoTime.From(Start.UtcDateTime.AddHours(startHours)),
         ValidBefore = GoTime.From(Start.UtcDateTime.AddHours(hours)),
     };
 }

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Consul.Fast.Daemon.Pki.Agents;
 using Consul.Fast.Daemon.Pools;
 using static Consul.Fast.Daemon.Tests.Cli.DoctorStubs;
 
@@ -65,6 +66,27 @@ public sealed class DoctorCertificateTests
         Assert.StartsWith("the certificate of s1 expires at", Assert.Single(await ListMessagesAsync(agent)), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(70, "timedatectl set-ntp true")]
+    [InlineData(0, "consul-fast tls cert renew CERTIFICATE")]
+    public async Task Certificate_from_the_future_is_critical(int dueDays, string remedy)
+    {
+        using StubAgent agent = CreateAgent(Voter("s1")).Respond(Members, $"[{Member("a", "node", days: 140, dueDays: dueDays, startDays: 50)}]");
+        Assert.Matches(
+            $"^CRITICAL  certificates: the certificate of a is not valid before .*\n.* {remedy}\n$", (await agent.Run("doctor", "-only=certificates")).Out);
+    }
+
+    [Theory]
+    [InlineData(29, "OK        certificates")]
+    [InlineData(27, "WARNING   certificates: inline-certificate shop expires at")]
+    public async Task Inline_certificate_is_reported_before_it_expires(int days, string expected)
+    {
+        string pem = SigningCa.Create("shop", Validity.ForDays(s_start, days), [], "").Certificate;
+        using StubAgent agent = CreateAgent(Voter("s1"))
+            .Respond("GET /v1/config/inline-certificate?stale=", JsonSerializer.Serialize(new[] { new { Name = "shop", Certificate = pem } }));
+        Assert.StartsWith(expected, (await agent.Run("doctor", "-only=certificates")).Out, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Hidden_members_are_not_reported_as_healthy()
     {
@@ -84,10 +106,11 @@ public sealed class DoctorCertificateTests
     private static long FromNow(int days) => days == 0 ? 0 : s_start.AddDays(days).ToUnixTimeSeconds();
 
     /// <param name="name">With a datacenter suffix for a member of the WAN pool.</param>
-    private static string Member(string name, string role, int days = 60, int caDays = 900, int dueDays = 0, string ca = "ca", int status = 1)
+    private static string Member(
+        string name, string role, int days = 60, int caDays = 900, int dueDays = 0, string ca = "ca", int status = 1, int startDays = 0)
     {
         string[] parts = [.. name.Split('.'), "dc1"];
-        var tag = new CertificateTag(FromNow(days), FromNow(caDays), ca, FromNow(dueDays));
+        var tag = new CertificateTag(FromNow(days), FromNow(caDays), ca, FromNow(dueDays), FromNow(startDays));
         return $$"""{"Name":"{{name}}","Status":{{status}},"Tags":{"role":"{{role}}","id":"{{parts[0]}}","dc":"{{parts[1]}}","cert":"{{tag}}"} }""";
     }
 }

@@ -21,6 +21,13 @@ public sealed class BackupFileTests
     }
 
     [Fact]
+    public void Snapshots_from_the_future_do_not_displace_new_ones()
+    {
+        (string, DateTime)[] files = [("y", s_now.AddDays(9)), ("x", s_now.AddDays(8)), ("b", s_now), ("a", s_now.AddHours(-1))];
+        Assert.Equal(["x", "a"], BackupFiles.Outdated(files, retain: 1, TimeSpan.Zero, s_now));
+    }
+
+    [Fact]
     public void Only_files_of_the_same_server_are_listed()
     {
         DirectoryInfo folder = Directory.CreateTempSubdirectory("consul-fast-backups-");

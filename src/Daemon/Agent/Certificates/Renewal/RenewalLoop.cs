@@ -11,8 +11,8 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Agent.Certificates.Renewal;
 
 /// <summary>
-/// Implements <c>auto_renew</c>: follows the configured files and the CA history, and replaces the agent's certificate when it is due or
-/// the cluster has a new CA.
+/// Implements <c>auto_renew</c>: follows the configured files and the CA history, and replaces the agent's certificate when it is due,
+/// when it is not valid yet because a clock was ahead, or when the cluster has a new CA.
 /// </summary>
 internal sealed class RenewalLoop(CredentialStore store, ICertificateSource source, IMetrics metrics, TimeProvider time, ILogger logger)
     : IAsyncDisposable
@@ -26,6 +26,8 @@ internal sealed class RenewalLoop(CredentialStore store, ICertificateSource sour
     private readonly LogThrottle _failureLog = LogThrottle.OncePer(TimeSpan.FromHours(1), time);
     private int _failures;
 
+    private bool IsNotValidYet => Validity.GetStart(store.Current.Certificate) > time.GetUtcNow();
+
     /// <summary>Returns when the agent should have replaced a certificate, or null if it is not the one that renews itself.</summary>
     public DateTimeOffset? GetDeadline(X509Certificate2 certificate) => certificate.Thumbprint == store.Current.Certificate.Thumbprint
         ? RenewalSchedule.Create(certificate, source.Lifetime).Deadline : null;
@@ -36,7 +38,7 @@ internal sealed class RenewalLoop(CredentialStore store, ICertificateSource sour
         try
         {
             await FollowHistoryAsync(cancellation);
-            if (!store.Current.IsFromNewestCa || GetTimeUntilDue() <= TimeSpan.Zero) await RenewAsync(cancellation);
+            if (!store.Current.IsFromNewestCa || IsNotValidYet || GetTimeUntilDue() <= TimeSpan.Zero) await RenewAsync(cancellation);
             _failures = 0;
             _failureLog.Reset();
         }
@@ -103,6 +105,13 @@ internal sealed class RenewalLoop(CredentialStore store, ICertificateSource sour
         ActiveCredentials current = store.Current;
         using var key = SigningKey.Create();
         string chain = await source.RenewAsync(current, key, cancellation);
+        // Time makes the current certificate valid. Successors that start even later would never be.
+        if (current.IsFromNewestCa && IsNotValidYet
+            && Validity.GetStart(CertificateChains.Parse(chain, "the reply")[0]) >= Validity.GetStart(current.Certificate))
+        {
+            throw new CertificateException("neither the current nor a new certificate is valid yet; compare this clock with the servers'");
+        }
+
         await ConfigFileQueue.Shared.RunAsync(() => store.SaveCertificate(current, chain, key));
         RenewalLog.Renewed(logger, store.Current.Certificate.NotAfter.ToUniversalTime());
         if (RenewalSchedule.Create(store.Current.Certificate, source.Lifetime).Deadline < time.GetUtcNow())

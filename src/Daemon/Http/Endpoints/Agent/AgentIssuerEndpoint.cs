@@ -13,7 +13,7 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 /// because tokens cannot be resolved after the CA has expired and the servers have lost their quorum.
 /// </summary>
 /// <param name="store">Null if <c>auto_renew</c> is disabled.</param>
-internal sealed class AgentIssuerEndpoint(CredentialStore? store)
+internal sealed class AgentIssuerEndpoint(CredentialStore? store, TimeProvider time)
 {
     public const string Path = "/v1/agent/tls/issuer";
 
@@ -46,7 +46,15 @@ internal sealed class AgentIssuerEndpoint(CredentialStore? store)
 
         try
         {
-            string? conflict = await ConfigFileQueue.Shared.RunAsync(() => store.SaveIssuer(Issuer.Parse(pem, "the request body")));
+            Issuer issuer = await ConfigFileQueue.Shared.RunAsync(() => Issuer.Parse(pem, "the request body"));
+            DateTimeOffset now = time.GetUtcNow();
+            if (issuer.NotBefore > now)
+            {
+                exchange.Text(StatusCodes.Status412PreconditionFailed, $"the issuer is not valid yet at the server's time, {now:u}");
+                return;
+            }
+
+            string? conflict = await ConfigFileQueue.Shared.RunAsync(() => store.SaveIssuer(issuer));
             if (conflict is null) exchange.Empty();
             else exchange.Text(StatusCodes.Status409Conflict, conflict);
         }

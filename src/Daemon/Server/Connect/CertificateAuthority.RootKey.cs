@@ -3,17 +3,18 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Server.Connect;
 
-/// <content>Changes the key type of the built-in provider's root. <see cref="BuiltInProvider"/> explains the staging ID.</content>
+/// <content>Replaces the generated key of the built-in provider's root. <see cref="BuiltInProvider"/> explains the staging ID.</content>
 internal sealed partial class CertificateAuthority
 {
-    /// <summary>Returns whether a generated root key must be replaced. The key type does not apply to a configured key.</summary>
+    /// <summary>Returns whether a generated root key must be replaced, on request or by one of another type.</summary>
     private static bool NeedsNewRootKey(CaTerm term, BuiltInProvider next) =>
-        ChangesKeyType(term, next) && next.Settings.PrivateKey.Length == 0 && next.SigningCertificate.Length > 0
-        && term.Active is { Root: var root }
-        && (root.PrivateKeyType != next.Settings.KeyType || root.PrivateKeyBits != next.Settings.KeyBits);
+        next.Settings is { PrivateKey: "" } settings && next.SigningCertificate.Length > 0
+        && term.Active is { Root: var root, Provider.Settings: var current }
+        && ((settings.RotationId.Length > 0 && settings.RotationId != current.RotationId)
+            || (ChangesKeyType(term, next) && (root.PrivateKeyType != settings.KeyType || root.PrivateKeyBits != settings.KeyBits)));
 
-    /// <summary>Rotates to a root with a new key type. The old key stays in place until the new root is active.</summary>
-    private async ValueTask<string?> RotateKeyTypeAsync(CaTerm term, BuiltInProvider provider, CAConfiguration requested)
+    /// <summary>Rotates to a root with a new key. The old key stays in place until the new root is active.</summary>
+    private async ValueTask<string?> RotateKeyAsync(CaTerm term, BuiltInProvider provider, CAConfiguration requested)
     {
         BuiltInProvider staged = provider.CreateStaged();
         // After an error the staged key is retained, because the rotation may still commit. The next attempt overwrites it.
