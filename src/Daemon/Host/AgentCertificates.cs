@@ -1,3 +1,4 @@
+using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using Consul.Fast.Daemon.Agent.Certificates;
 using Consul.Fast.Daemon.Agent.Certificates.Renewal;
@@ -55,6 +56,7 @@ internal sealed class AgentCertificates : IAsyncDisposable
         var watch = new CertificateWatch(Tls, _context.Metrics, _context.Time, _context.Logging.CreateLogger("agent"), onReloaded)
         {
             GetRenewalDeadline = GetRenewalDeadline,
+            Address = GetCertifiedAddress(_context.Config),
             Announce = tag => _pools.SetTag(CertificateTag.Key, tag.ToString()),
         };
         _watch = watch;
@@ -87,6 +89,14 @@ internal sealed class AgentCertificates : IAsyncDisposable
     {
         _watch?.Dispose();
         if (_renewal is not null) await _renewal.DisposeAsync();
+    }
+
+    /// <summary>Returns the agent's address, if it serves HTTPS there with a certificate from <c>init</c>.</summary>
+    private static IPAddress? GetCertifiedAddress(AgentConfig config)
+    {
+        IPAddress address = config.Addresses.SerfLanAdvertise.Address;
+        return config.AutoRenew is not null && config.Tls.ForHttps().CertFile == config.Tls.CertFile
+            && config.Addresses.Https.Any(listener => address.Equals(listener.EndPoint?.Address)) ? address : null;
     }
 
     /// <summary>Shows the CAs to local programs, and a server's issuer to the other agents.</summary>

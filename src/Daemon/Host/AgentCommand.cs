@@ -181,7 +181,7 @@ internal sealed class AgentCommand : ICommand
         foreach (string warning in loaded.Warnings.Concat(EffectNotes.Describe(loaded))) logger.ConfigWarning(warning);
     }
 
-    /// <summary>Unlike the <c>validate</c> command, this also requires the TLS files and the data directory to be usable.</summary>
+    /// <summary>Unlike the <c>validate</c> command, this also rejects unusable TLS files and foreign Raft data.</summary>
     /// <exception cref="ConfigException">The agent could not start.</exception>
     private static int Validate(AgentConfig config, CommandContext context)
     {

@@ -88,8 +88,19 @@ public sealed class CredentialChangeTests : IDisposable
         Assert.Contains("could identify a server", await FailAsync("init", "renew", "-additional-dnsname=server.dc2.consul", "c1"));
         Assert.Contains("s1 already has the address", await FailAsync("init", "renew", $"-address={_cluster.GetAddress("s1")}", "c1"));
         await _cluster.RunAsync(["init", "renew", "-additional-dnsname=app.example.com", "c1"]);
-        foreach (string host in (string[])["s1", "c1"]) await _cluster.RunAsync(["init", "renew", $"-address={_cluster.Move(host)}", host]);
-        _cluster.Deploy("s1", "c1");
+        await _cluster.RunAsync(["init", "renew", $"-address={_cluster.Move("s1")}", "s1"]);
+        _cluster.Deploy("s1");
+
+        // The client is moved by editing its configuration.
+        string config = await File.ReadAllTextAsync(_cluster.GetPath("hosts/c1/agent.hcl"));
+        await File.WriteAllTextAsync(_cluster.GetHostPath("c1", "agent.hcl"), config.Replace($"\"{_cluster.GetAddress("c1")}\"", $"\"{_cluster.Move("c1")}\""));
+        _cluster.Start("c1");
+        string[] remedy = ["init", "renew", $"-address={_cluster.GetAddress("c1")}", "c1"];
+        await WaitForDoctorAsync("the certificate of c1 lacks its address", $"$ consul-fast {string.Join(' ', remedy)}\n");
+        await _cluster.RunAsync(remedy);
+        _cluster.Kill("c1");
+        _cluster.Deploy("c1");
+        await WaitForDoctorAsync("OK        certificates");
         await _cluster.WaitForWritesAsync("s1", "c1");
         await _cluster.RunAsync(["members", "-tls-server-name=app.example.com"], "c1");
         Assert.Equal(0, (await _cluster.TryRunWithEnvironmentAsync("members")).Exit);

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using Consul.Fast.Daemon.Pki.Agents;
 using Consul.Fast.Net.Tls;
@@ -10,6 +11,8 @@ internal sealed record CertificateStatus(X509Certificate2 Certificate, X509Certi
 {
     /// <summary>When the certificate and all its issuers are valid.</summary>
     public DateTimeOffset Start { get; } = Issuers.Append(Certificate).Max(Validity.GetStart);
+
+    public IPAddress[] Addresses => field ??= CertificateNaming.ReadNames(Certificate).Addresses;
 
     public DateTimeOffset Expiry => Validity.GetExpiry(Certificate);
 

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using Consul.Fast.Daemon.Files;
 using Consul.Fast.Daemon.Pki;
@@ -39,6 +40,9 @@ internal sealed class CertificateWatch(AgentTls tls, IMetrics metrics, TimeProvi
 
     /// <summary>Returns when a certificate should have renewed itself, or null if the operator renews it.</summary>
     public Func<X509Certificate2, DateTimeOffset?> GetRenewalDeadline { get; init; } = static _ => null;
+
+    /// <summary>The address that the HTTPS certificate must have; null not to check.</summary>
+    public IPAddress? Address { get; init; }
 
     /// <summary>Receives the state of the certificates whenever it changes.</summary>
     public Action<CertificateTag>? Announce { get; init; }
@@ -100,7 +104,8 @@ internal sealed class CertificateWatch(AgentTls tls, IMetrics metrics, TimeProvi
         if (caExpiry is { } end) metrics.SetGauge("agent.tls.ca.expiry", Math.Floor((end - now).TotalSeconds));
         string caId = _statuses[0]?.Issuers is [.., { } ca] ? CertificateChains.GetKeyId(ca) : "";
         var tag = new CertificateTag(
-            ToSeconds(first.Expiry), ToSeconds(caExpiry), caId, ToSeconds(GetRenewalDeadline(first.Certificate)), ToSeconds(start));
+            ToSeconds(first.Expiry), ToSeconds(caExpiry), caId, ToSeconds(GetRenewalDeadline(first.Certificate)), ToSeconds(start),
+            HasMoved: Address is not null && _statuses[1]?.Addresses.Contains(Address) == false);
         if (tag != _announced) Announce?.Invoke(_announced = tag);
     }
 

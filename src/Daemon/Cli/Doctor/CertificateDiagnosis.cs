@@ -44,6 +44,7 @@ internal sealed class CertificateDiagnosis(DoctorClient client, Diagnosis diagno
         // Renewal cannot help under an expired CA, and rotating the CA replaces the certificates too.
         Holder[] renewable = [.. holders.Where(each => each.Tag.CaExpiry == 0 || each.Tag.CaExpiry > _now)];
         foreach (Holder holder in renewable) CheckCertificate(holder);
+        foreach (Holder holder in holders.Where(static each => each.Tag.HasMoved)) ReportMove(holder.Member);
         foreach (IGrouping<string, Holder> servers in holders.Where(static each => each.Member.IsServer && each.Tag.CaId.Length > 0)
             .GroupBy(static each => each.Member.Datacenter))
         {
@@ -161,6 +162,11 @@ internal sealed class CertificateDiagnosis(DoctorClient client, Diagnosis diagno
                 FormatRenewal(server.Member));
         }
     }
+
+    private void ReportMove(GossipMember member) => diagnosis.AddWarning(
+        Areas.Certificates,
+        $"the certificate of {member.Name} lacks its address, so HTTPS clients reject it. Create new files, and copy them to the host",
+        remedies.FormatLocal(ShellText.Command($"init renew -address={member.Address} {member.Node}")));
 
     private void ReportRotation(GossipMember[] servers)
     {

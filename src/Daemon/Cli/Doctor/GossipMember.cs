@@ -20,6 +20,8 @@ internal sealed class GossipMember(JsonElement item, bool isWan = false)
     /// <summary>The node ID, or the name of a member without an ID.</summary>
     public string Id => _member.Id.Length > 0 ? _member.Id : Name;
 
+    public string Address => _member.Address;
+
     public bool IsAlive => _member.IsAlive;
 
     public bool HasLeft => _member.HasLeft;
