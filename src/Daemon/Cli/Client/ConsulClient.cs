@@ -61,6 +61,9 @@ internal sealed class ConsulClient : IDisposable
     /// <summary>The client certificate; null if there is none, or if the connection has no TLS.</summary>
     public X509Certificate2? Certificate => UsesTls ? _tls.Options.ClientCertificateContext?.TargetCertificate : null;
 
+    /// <summary>How far the agent's clock was ahead of this host's in the last response to <see cref="SendAsync"/>, to a second.</summary>
+    public TimeSpan ClockAhead { get; private set; }
+
     /// <summary>Creates a client without connecting. Returns false and an error message if the settings are invalid.</summary>
     public static bool TryCreate(ClientSettings settings, out ConsulClient? client, out string error)
     {
@@ -126,6 +129,7 @@ internal sealed class ConsulClient : IDisposable
             _ = ulong.TryParse(GetHeader(response, "X-Consul-Index"), out ulong index);
             _ = ulong.TryParse(GetHeader(response, HistoryPosition.IndexHeader), out ulong atIndex);
             ReportWarnings(response);
+            if (response.Headers.Date is { } date) ClockAhead = TimeSpan.FromSeconds((long)(date - DateTimeOffset.UtcNow).TotalSeconds);
             response.Headers.TryGetValues(RulesReview.Header, out IEnumerable<string>? rulesWarnings);
             return Reply.CreateResponse(
                 (int)response.StatusCode, reply, index, GetHeader(response, "X-Consul-ContentHash"),

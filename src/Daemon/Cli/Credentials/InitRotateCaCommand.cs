@@ -91,6 +91,7 @@ internal sealed class InitRotateCaCommand : CredentialsCommand
             return;
         }
 
+        WarnAboutServers(await rotation.SendIssuersAsync(), directory, context.Error);
         context.Out.WriteLine($"""
             3/3 Both CAs remain trusted
             Back up {directory.Admin} again. Give {directory.CaFile} and new client certificates to the programs that use HTTPS.
@@ -111,10 +112,16 @@ internal sealed class InitRotateCaCommand : CredentialsCommand
                 + "\"consul-fast tls cert create -cli\". For a planned rotation, use -keep-old.");
         }
 
-        foreach ((string server, string error) in failed)
-            context.Error.WriteLine($"Warning: {server} was not updated: {error}\nOnce it runs: consul-fast init renew {server}");
-        if (failed.Count > 0) context.Error.WriteLine($"Alternatively, copy each such server's directory from {directory.Hosts} to it.");
+        WarnAboutServers(failed, directory, context.Error);
         context.Out.WriteLine($"Back up {directory.Admin} again, and give {directory.CaFile} to the programs that use HTTPS.");
+    }
+
+    /// <param name="failed">The errors by server name.</param>
+    private static void WarnAboutServers(Dictionary<string, string> failed, ClusterDirectory directory, TextWriter errors)
+    {
+        foreach ((string server, string error) in failed)
+            errors.WriteLine($"Warning: {server} was not updated: {error}\nOnce it runs: consul-fast init renew {server}");
+        if (failed.Count > 0) errors.WriteLine($"Alternatively, copy each such server's directory from {directory.Hosts} to it.");
     }
 
     private async Task WaitAsync(CaRotation rotation, ClusterDirectory directory, CommandContext context)

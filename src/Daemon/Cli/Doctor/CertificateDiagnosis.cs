@@ -109,10 +109,7 @@ internal sealed class CertificateDiagnosis(DoctorClient client, Diagnosis diagno
         (string node, CertificateTag tag) = (holder.Member.Name, holder.Tag);
         if (tag.Start > _now)
         {
-            string fix = tag.RenewalDue == 0 ? "Correct the clocks, and replace it" : "It is replaced once all clocks are correct";
-            AddInvalid(
-                $"the certificate of {node} is not valid before {FormatTime(tag.Start)}, so a clock is or was wrong. {fix}",
-                tag.RenewalDue == 0 ? ManualRemedy : Remedies.SyncClock, holder.IsEssential);
+            ReportNotValidYet(holder);
             return;
         }
 
@@ -138,6 +135,19 @@ internal sealed class CertificateDiagnosis(DoctorClient client, Diagnosis diagno
                 $"the certificate of {node} should have renewed itself by {FormatTime(tag.RenewalDue)}, and expires at {expiry}. {advice}",
                 remedy);
         }
+    }
+
+    /// <summary>A server cannot replace its certificate if its issuer is not valid yet either.</summary>
+    private void ReportNotValidYet(Holder holder)
+    {
+        (string fix, string remedy) = holder switch
+        {
+            { Tag.RenewalDue: 0 } => ("Correct the clocks, and replace it", ManualRemedy),
+            { Member.IsServer: true } => ("Correct the clocks, and renew it if it stays invalid", FormatRenewal(holder.Member)),
+            _ => ("It is replaced once all clocks are correct", Remedies.SyncClock),
+        };
+        string problem = $"the certificate of {holder.Member.Name} is not valid before {FormatTime(holder.Tag.Start)}";
+        AddInvalid($"{problem}, so a clock is or was wrong. {fix}", remedy, holder.IsEssential);
     }
 
     private void CheckManual(string node, long expiry, bool isEssential)

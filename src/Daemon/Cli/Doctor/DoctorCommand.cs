@@ -11,6 +11,7 @@ internal sealed class DoctorCommand : ClientCommand
     private const int ProbeSeconds = 5;
 
     private static readonly TimeSpan s_retryInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_clockTolerance = TimeSpan.FromMinutes(5);
 
     private readonly Flag<string> _format;
     private readonly Flag<string> _only;
@@ -83,8 +84,19 @@ internal sealed class DoctorCommand : ClientCommand
                 Certificate = used.Certificate is { } certificate ? (certificate, used.Settings.ClientCert) : null,
             };
             await new DoctorChecks(requests, result, new Remedies(context.Program, flags, used.Settings)).RunAsync();
+            CheckClock(used.ClockAhead, result);
             return result;
         }
+    }
+
+    /// <summary>The other checks compare only servers, and judge expiry by this host's clock.</summary>
+    private static void CheckClock(TimeSpan agentAhead, Diagnosis diagnosis)
+    {
+        if (agentAhead.Duration() <= s_clockTolerance) return;
+        string side = agentAhead > TimeSpan.Zero ? "ahead of" : "behind";
+        diagnosis.AddCause(
+            Areas.Clocks, $"the agent's clock is {GoDuration.Format(agentAhead.Duration())} {side} this host's. Correct the wrong one",
+            Remedies.SyncClock);
     }
 
     /// <summary>If the client's server is unreachable and another one responds, reports that and returns a client for it.</summary>

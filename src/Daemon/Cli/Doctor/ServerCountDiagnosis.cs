@@ -25,7 +25,7 @@ internal sealed class ServerCountDiagnosis(DoctorClient client, Diagnosis diagno
         diagnosis.Add(new Finding(
             Areas.Quorum, failureTolerance <= 0 ? Severity.Critical : isShrunk ? Severity.Advisory : Severity.Warning,
             $"the cluster has {present.Length} of the {expected} servers in bootstrap_expect{names}{DescribeRisk(failureTolerance)}. "
-            + "Start or replace the missing servers, or lower bootstrap_expect if they were removed on purpose",
+            + "Start or replace the missing servers, or lower bootstrap_expect if they were removed on purpose, which needs a restart",
             remedies.FormatForAgent("members")));
     }
 

@@ -61,6 +61,8 @@ internal sealed class ServerDiagnosis(DoctorClient client, Diagnosis diagnosis, 
         if (servers.Any(static each => RpcErrors.IsUnknownMethod(each.Error))) await CheckWithAutopilotAsync(isCounted: true);
         diagnosis.MarkChecked(Areas.Certificates, Areas.Clocks, Areas.Disks, Areas.Quorum, Areas.Versions);
         if (servers.Any(static each => TlsErrors.IsTls(each.Error))) diagnosis.MarkImplicated(Areas.Certificates);
+        // A wrong clock breaks TLS, so that the server cannot report it.
+        if (servers.Any(static each => each.IsDisconnected)) diagnosis.MarkImplicated(Areas.Clocks);
         foreach (SurveyedServer server in reporting) Check(server);
         Compare(reporting, isComplete: reporting.Length == servers.Length);
         StateLevelDiagnosis.Check(servers, diagnosis, remedies);

@@ -28,6 +28,7 @@ internal static class TlsErrors
         {
             return Create(
                 "the agent's certificate has expired. Renew it; if the cluster was not created by init, do that in your own PKI. "
+                + $"First check this host's clock, which reads {DateTime.UtcNow:u}. "
                 + "To check the other certificates, run doctor on the agent's host, against its plain HTTP port",
                 remedies.FormatLocal($"{ExpiryKind.AgentCertificate.Remedy} NAME"));
         }

@@ -44,6 +44,7 @@ internal sealed class InitAddCommand : HostFilesCommand
         CheckHostsAreNew(directory, hosts);
         using ClusterCa ca = ClusterCa.Read(directory.Admin);
         using RunningCluster cluster = await ConnectAsync(directory, datacenter, _address);
+        cluster.CheckClock();
         foreach (NewHost host in hosts) CheckAgainstMembers(host, cluster.Members);
         HostDirectory[] existing = HostDirectory.ReadAll(directory.Hosts, context.Error);
         datacenter = datacenter.WithMembers(cluster.Members, existing).WithVoters(hosts);

@@ -43,6 +43,7 @@ internal sealed class InitFederateCommand : HostFilesCommand
         CheckHostsAreNew(directory, hosts);
         using ClusterCa ca = ClusterCa.Read(directory.Admin);
         using RunningCluster primary = await ConnectAsync(directory, description.Primary, _address);
+        primary.CheckClock();
         ClusterMember[] servers = [.. (await primary.ReadMembersAsync(wan: true)).Where(static server => !server.HasLeft)];
         CheckAgainstServers(datacenter.Name, hosts, servers);
         HostDirectory[] existing = HostDirectory.ReadAll(directory.Hosts, context.Error);

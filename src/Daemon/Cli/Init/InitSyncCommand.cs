@@ -73,7 +73,10 @@ internal sealed class InitSyncCommand : ClusterDirectoryCommand
         // If no server responds, the connection that follows reports why.
         if (await RunningCluster.FindRespondingAsync(directory, GetAddresses(datacenter, _address)) is not [string address, ..]) return;
         if (await new ManagementToken(directory, directory.CreateClientSettings(address) with { Datacenter = primary }).RestoreAsync())
+        {
             output.WriteLine("Created the current management token, and revoked the one in the snapshot.");
+            output.WriteLine("If you have also replaced other tokens or run \"consul-fast connect ca rotate\" since, repeat that.");
+        }
     }
 
     /// <summary>Repeats the additions and removals of hosts that the restored snapshot does not contain.</summary>

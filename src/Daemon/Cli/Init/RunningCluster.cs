@@ -2,7 +2,9 @@ using System.Globalization;
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Cli.Credentials;
+using Consul.Fast.Daemon.Pki.Agents;
 using Consul.Fast.Daemon.Text;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Init;
 
@@ -83,6 +85,14 @@ internal sealed class RunningCluster(ConsulClient client, string datacenter, Clu
     public static void Check(Reply reply, string action)
     {
         if (reply.Error is { } error) throw new CommandException($"Error {action}: {error}");
+    }
+
+    /// <summary>Fails if certificates from this host would not be valid yet on the server.</summary>
+    public void CheckClock()
+    {
+        if (-client.ClockAhead < Validity.ClockTolerance) return;
+        throw new CommandException($"This host's clock is {GoDuration.Format(-client.ClockAhead)} ahead of {Settings.Address}, "
+            + "so new certificates would not be valid. Correct the clock, and retry.");
     }
 
     public async Task<ClusterMember[]> ReadMembersAsync(bool wan = false) =>

@@ -53,9 +53,12 @@ internal sealed class Issuer
         return ca.Certify(naming, key, new Validity(now, now + lifetime).Backdate()) + chain;
     }
 
-    /// <summary>Returns whether this issuer belongs to a later state of the other issuer's history, or expires later.</summary>
+    /// <summary>
+    /// Returns whether this issuer belongs to a later state of the other issuer's history, or expires later. Otherwise the earlier start
+    /// decides, so that an issuer from a workstation whose clock was ahead can be replaced.
+    /// </summary>
     public bool Supersedes(Issuer other) => History.Contains(other.History.Newest)
-        && (History.Version, NotAfter).CompareTo((other.History.Version, other.NotAfter)) > 0;
+        && (History.Version, NotAfter, other.NotBefore).CompareTo((other.History.Version, other.NotAfter, NotBefore)) > 0;
 
     public string ToPem() => _key + CertificateChains.ToPem(_chain) + History.ToPem();
 }

@@ -37,6 +37,23 @@ public sealed class CredentialStoreTests : IDisposable
     }
 
     [Fact]
+    public async Task Certificate_and_issuer_from_the_future_are_replaced()
+    {
+        DateTimeOffset now = _time.GetUtcNow(), ahead = now.AddDays(50);
+        using var ca = SigningCa.Read(
+            File.ReadAllText(Path.Combine(_cluster.Admin, ClusterCa.CaName)), File.ReadAllText(Path.Combine(_cluster.Admin, "consul-agent-ca-key.pem")));
+        File.WriteAllText(_cluster.GetPath(s_server, ClusterCa.HostIssuerFile), Issuer.Create(ca, "", _cluster.Ca.History!, "s1", ahead).ToPem());
+        CredentialStore store = Open(s_server);
+        using var key = Daemon.Pki.SigningKey.Create();
+        store.SaveCertificate(store.Current, store.Current.Issuer!.Certify(s_server.CreateNaming(), key.PublicKey, ahead, TimeSpan.FromDays(90)), key);
+        Assert.True(Validity.GetStart(await RenewIfDueAsync(store)) > now);
+        Assert.Contains(_log.Lines, static line => line.Contains("the issuer is not valid before", StringComparison.Ordinal));
+
+        Assert.Null(store.SaveIssuer(_cluster.Ca.CreateIssuer(s_server)));
+        Assert.True(Validity.GetStart(await RenewIfDueAsync(Open(s_server))) < now);
+    }
+
+    [Fact]
     public async Task Expired_CA_is_reported_with_its_remedy()
     {
         _time.Advance(TimeSpan.FromDays(3651));

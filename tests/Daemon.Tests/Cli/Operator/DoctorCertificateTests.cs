@@ -67,11 +67,12 @@ public sealed class DoctorCertificateTests
     }
 
     [Theory]
-    [InlineData(70, "timedatectl set-ntp true")]
-    [InlineData(0, "consul-fast tls cert renew CERTIFICATE")]
-    public async Task Certificate_from_the_future_is_critical(int dueDays, string remedy)
+    [InlineData("node", 70, "timedatectl set-ntp true")]
+    [InlineData("consul", 70, "consul-fast init renew a")]
+    [InlineData("node", 0, "consul-fast tls cert renew CERTIFICATE")]
+    public async Task Certificate_from_the_future_is_critical(string role, int dueDays, string remedy)
     {
-        using StubAgent agent = CreateAgent(Voter("s1")).Respond(Members, $"[{Member("a", "node", days: 140, dueDays: dueDays, startDays: 50)}]");
+        using StubAgent agent = CreateAgent(Voter("s1")).Respond(Members, $"[{Member("a", role, days: 140, dueDays: dueDays, startDays: 50)}]");
         Assert.Matches(
             $"^CRITICAL  certificates: the certificate of a is not valid before .*\n.* {remedy}\n$", (await agent.Run("doctor", "-only=certificates")).Out);
     }
@@ -85,6 +86,15 @@ public sealed class DoctorCertificateTests
         using StubAgent agent = CreateAgent(Voter("s1"))
             .Respond("GET /v1/config/inline-certificate?stale=", JsonSerializer.Serialize(new[] { new { Name = "shop", Certificate = pem } }));
         Assert.StartsWith(expected, (await agent.Run("doctor", "-only=certificates")).Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Clock_of_the_agent_is_compared_with_the_local_one()
+    {
+        using StubAgent agent = CreateAgent(Voter("s1"));
+        Assert.Equal("OK        clocks\n", (await agent.Run("doctor", "-only=clocks")).Out);
+        agent.Headers["Date"] = $"{DateTimeOffset.UtcNow.AddHours(-48.5):R}";
+        Assert.Matches("^CRITICAL  clocks: the agent's clock is 48h3.* behind this host's", (await agent.Run("doctor", "-only=clocks")).Out);
     }
 
     [Fact]
