@@ -17,8 +17,8 @@ global:
 server:
   replicas: 3
   extraConfig: |
-    {"api_version": "1.21", "acl": {"restrict_escape_hatches": true}}
+    {"api_version": "1.21", "acl": {"restrict_escape_hatches": true}, "xds": {"dynamic_updates": true}}
 
 client:
   extraConfig: |
-    {"api_version": "1.21", "acl": {"restrict_escape_hatches": true}}
+    {"api_version": "1.21", "acl": {"restrict_escape_hatches": true}, "xds": {"dynamic_updates": true}}

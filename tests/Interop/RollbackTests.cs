@@ -66,6 +66,7 @@ public sealed class RollbackTests : IDisposable
     {
         File.Delete(Path.Combine(Installed, "auto-renew.hcl"));
         Edit("agent.hcl", static text => text.Replace("restrict_escape_hatches", "# ", StringComparison.Ordinal));
+        Edit("agent.hcl", static text => text.Replace("xds {", "# ", StringComparison.Ordinal));
     }
 
     private void Edit(string file, Func<string, string> change) =>

@@ -10,6 +10,7 @@ using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Net.Rpc;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Net.Transport;
+using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Cluster.Tests.Peering;
@@ -34,17 +35,52 @@ public sealed class PeerRoutingTests
     public Task Dialer_tries_its_gateways_first_and_then_the_peer() => VirtualCluster.RunAsync(1, static async cluster =>
     {
         ClusterAgent east = (await StartAsync(cluster, 1, "east"))[0], west = (await StartAsync(cluster, 1, "west"))[0];
-        (await west.Api.Put("/v1/config", """{"Kind": "mesh", "Peering": {"PeerThroughMeshGateways": true}}""")).Expect(200);
-        await RegisterGatewayAsync(east.Address.ToString());
+        await UseGatewayAsync(west, east.Address.ToString());
         JsonNode token = await GenerateAsync(east);
         token["ManualServerAddresses"] = new JsonArray(Unreachable + ":8503");
         await EstablishAsync(cluster, west, token);
 
-        await RegisterGatewayAsync(Unreachable);
+        await UseGatewayAsync(west, Unreachable);
         await EstablishAsync(cluster, west, await GenerateAsync(east));
+    });
 
-        async Task RegisterGatewayAsync(string address) => (await west.Api.Put("/v1/catalog/register", JsonSerializer.Serialize(
-            new { Node = "g", Address = address, Service = new { Kind = "mesh-gateway", Service = "gateway", Port = 8503 } }))).Expect(200);
+    [Fact]
+    public Task Gateways_learn_the_route_before_the_exchange_and_a_failure_leaves_the_earlier_peering() => VirtualCluster.RunAsync(1, static async cluster =>
+    {
+        ClusterAgent east = (await StartAsync(cluster, 1, "east"))[0], west = (await StartAsync(cluster, 1, "west"))[0];
+        await EstablishAsync(cluster, west, await GenerateAsync(east));
+        await UseGatewayAsync(west, Unreachable);
+        ClusterPeering earlier = Assert.Single(ListRecords(west));
+        JsonNode token = await GenerateAsync(east);
+        token["ManualServerAddresses"] = new JsonArray(Unreachable + ":8443");
+
+        Task<AgentResponse> attempt = SendTokenAsync(west, token);
+        await cluster.Delay(TimeSpan.FromSeconds(1));
+        ClusterPeering route = ListRecords(west)[0];
+        Assert.Equal((earlier.PeerServerName, Unreachable + ":8443"), (route.PeerServerName, Assert.Single(route.DialedAddresses)));
+        Assert.Equal(1, (await west.Api.Get("/v1/peerings")).Json.GetArrayLength());
+        Assert.Equal(1, (await west.Api.Get("/v1/operator/peering-health")).Json.GetArrayLength());
+
+        Assert.NotEqual(200, (await attempt).Status);
+        await cluster.Delay(TimeSpan.FromSeconds(1));
+        Assert.Equal([earlier], ListRecords(west));
+        Assert.Equal("ACTIVE", (await west.Api.Get("/v1/peering/east")).Json.GetProperty("State").GetString());
+    });
+
+    [Fact]
+    public Task Next_leader_removes_the_route_of_an_interrupted_request() => VirtualCluster.RunAsync(1, static async cluster =>
+    {
+        ClusterAgent east = (await StartAsync(cluster, 1, "east"))[0];
+        ClusterAgent[] servers = await StartAsync(cluster, 3, "west");
+        ClusterAgent leader = await cluster.FindLeaderAsync(servers[0]), follower = servers.First(server => server != leader);
+        await UseGatewayAsync(leader, Unreachable);
+        Task attempt = SendTokenAsync(leader, await GenerateAsync(east));
+        await cluster.Delay(TimeSpan.FromSeconds(1));
+        await leader.KillAsync();
+        await attempt.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+
+        Assert.True(Assert.Single(ListRecords(follower)).IsProvisional);
+        await cluster.UntilAsync(() => Task.FromResult(ListRecords(follower).Count == 0), "the removal", TimeSpan.FromSeconds(90));
     });
 
     [Fact]
@@ -117,11 +153,23 @@ public sealed class PeerRoutingTests
         return JsonNode.Parse(response.Expect(200).Json.GetProperty("PeeringToken").GetBytesFromBase64())!;
     }
 
+    private static IReadOnlyList<ClusterPeering> ListRecords(ClusterAgent server) => server.Server.Store.Current.Peerings(watches: null).Value;
+
+    private static async Task UseGatewayAsync(ClusterAgent dialer, string address)
+    {
+        (await dialer.Api.Put("/v1/config", """{"Kind": "mesh", "Peering": {"PeerThroughMeshGateways": true}}""")).Expect(200);
+        (await dialer.Api.Put("/v1/catalog/register", JsonSerializer.Serialize(
+            new { Node = "g", Address = address, Service = new { Kind = "mesh-gateway", Service = "gateway", Port = 8503 } }))).Expect(200);
+    }
+
+    private static Task<AgentResponse> SendTokenAsync(ClusterAgent dialer, JsonNode token) => dialer.Api.Send(
+        HttpMethod.Post, "/v1/peering/establish",
+        JsonSerializer.SerializeToUtf8Bytes(new { PeerName = "east", PeeringToken = Encoding.UTF8.GetBytes(token.ToJsonString()) }));
+
     /// <summary>Waits for the stream with the new secret: the earlier one, if there is any, ends within the delay.</summary>
     private static async Task EstablishAsync(VirtualCluster cluster, ClusterAgent dialer, JsonNode token)
     {
-        var request = new { PeerName = "east", PeeringToken = Encoding.UTF8.GetBytes(token.ToJsonString()) };
-        (await dialer.Api.Send(HttpMethod.Post, "/v1/peering/establish", JsonSerializer.SerializeToUtf8Bytes(request))).Expect(200);
+        (await SendTokenAsync(dialer, token)).Expect(200);
         await cluster.Delay(TimeSpan.FromMilliseconds(100));
         Assert.Equal("ESTABLISHING", await ReadStateAsync());
         await cluster.UntilAsync(async () => await ReadStateAsync() == "ACTIVE", "the stream");

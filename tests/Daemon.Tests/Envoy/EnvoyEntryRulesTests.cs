@@ -35,6 +35,9 @@ public sealed class EnvoyEntryRulesTests : SidecarFixture
     [InlineData("""{"Set":{"x":"100%"}}""", "lone percent sign")]
     [InlineData("""{"Add":{"x":"caf%C3%A9"}}""", "lone percent sign")]
     [InlineData("""{"Add":{"x":"%REQ(x"}}""", "lone percent sign")]
+    [InlineData("""{"Set":{"x":"%CLIENT_IP%"}}""", "%CLIENT_IP% is not a known command operator")]
+    [InlineData("""{"Set":{"x":"%REQ%"}}""", "needs an argument")]
+    [InlineData("""{"Set":{"x":"%HOSTNAME%"}}""", null)]
     [InlineData("""{"Set":{"Host":"db"}}""", "cannot be changed")]
     [InlineData("""{"Remove":[":path"]}""", "cannot be changed")]
     [InlineData("""{"Set":{"":"a"}}""", "not a header name")]
@@ -92,12 +95,12 @@ public sealed class EnvoyEntryRulesTests : SidecarFixture
             """{"Kind":"service-defaults","Name":"db","Protocol":"http"}""",
             Router("""
                 {"Match":{"HTTP":{"PathRegex":"/(?!x)"}}},
-                {"Match":{"HTTP":{"PathPrefix":"/a"}},"Destination":{"RequestHeaders":{"Set":{"Host":"db","x":"100%"},"Remove":[":path","y"]}}}
+                {"Match":{"HTTP":{"PathPrefix":"/a"}},"Destination":{"RequestHeaders":{"Set":{"Host":"db","x":"100%","z":"%CLIENT_IP%"},"Remove":[":path","y"]}}}
                 """));
         AddUpstream("db");
         JsonNode? routes = At(Routes("db"), "virtual_hosts.0.routes");
         Assert.Equal(["/a", "/"], Each(routes, "match.prefix"));
-        Assert.Equal(["100%%"], Each(At(routes, "0.request_headers_to_add"), "header.value"));
+        Assert.Equal(["100%%", "%%CLIENT_IP%%"], Each(At(routes, "0.request_headers_to_add"), "header.value"));
         AssertJson("""["y"]""", At(routes, "0.request_headers_to_remove"));
     }
 

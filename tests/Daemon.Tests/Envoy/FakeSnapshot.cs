@@ -39,6 +39,11 @@ internal sealed class FakeSnapshot : IMeshSnapshot, IDisposable
     public MeshAgent Agent { get; set; } =
         new("dc1", "consul.", "", "127.0.160.2", ConnectEnabled: true, IntentionsAllowByDefault: true, SupportsIPv6: true);
 
+    /// <summary>Issues the certificate for a leaf query.</summary>
+    public Func<MeshQuery, IssuedCert> Issue { get; init; } = static _ => new IssuedCert { CertPem = "CERTIFICATE", PrivateKeyPem = "KEY" };
+
+    public ClusterState State => _store.Current;
+
     public SortedSet<string> Warnings { get; } = new(StringComparer.Ordinal);
 
     /// <summary>The queries that each derived query has read directly.</summary>
@@ -122,19 +127,22 @@ internal sealed class FakeSnapshot : IMeshSnapshot, IDisposable
 
     public void Dispose() => _timers.Dispose();
 
-    private object? Apply(string operation, IConfigEntry entry)
+    public object? Apply<T>(T request)
+        where T : class, ICommandRequest
     {
         var command = new ArrayBufferWriter<byte>();
-        CommandCodec.Encode(new ConfigEntryRequest { Op = operation, Entry = entry }, command);
+        CommandCodec.Encode(request, command);
         object?[] results = [null];
         _store.Apply([new LogEntry(++_index, 1, EntryType.Command, command.WrittenSpan.ToArray())], results);
         return results[0];
     }
 
+    private object? Apply(string operation, IConfigEntry entry) => Apply(new ConfigEntryRequest { Op = operation, Entry = entry });
+
     private object? GetDefault(MeshQuery query) => query switch
     {
         RootsQuery => new IndexedCARoots("root", TrustDomain, [new CARoot { Id = "root", Active = true, RootCert = "CERTIFICATE" }]),
-        LeafQuery or GatewayLeafQuery => new IssuedCert { CertPem = "CERTIFICATE", PrivateKeyPem = "KEY" },
+        LeafQuery or GatewayLeafQuery => Issue(query),
         ConfigEntriesQuery entries => FindEntries(entries.Kind, entries.Name),
         IntentionsQuery intentions => new MatchedIntentions(
             IntentionList.Sorted(new[] { intentions.Service, ConfigEntryKinds.Wildcard }

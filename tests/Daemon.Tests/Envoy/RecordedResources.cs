@@ -28,6 +28,21 @@ internal static class RecordedResources
         return ProtoDecoder.Canonicalize(message, resource);
     }
 
+    /// <summary>Returns the routes of upstreams that a recorded listener contains, and that this agent sends by RDS.</summary>
+    public static IEnumerable<JsonObject> ExtractRoutes(JsonObject listener, EnvoyVersion version)
+    {
+        foreach (JsonObject manager in ListenerJson.GetFilterChains(listener).Select(ListenerJson.FindConnectionManager).OfType<JsonObject>())
+        {
+            if (!HasUpstreamRoutes(manager)) continue;
+            JsonObject routes = Upgrade(ResourceType.Route.Message, manager["route_config"]!.AsObject(), version);
+            routes["virtual_hosts"]![0]!["name"] = (string?)routes["name"];
+            yield return routes;
+        }
+    }
+
+    private static bool HasUpstreamRoutes(JsonObject manager) => manager.ContainsKey("route_config")
+        && $"{manager["stat_prefix"]}".Split('.') is ["upstream", _, "default", ..];
+
     /// <summary>The recordings write wrappers and durations as ordinary messages.</summary>
     private static JsonNode? Convert(ProtoType? type, JsonNode? node, EnvoyVersion version)
     {
@@ -51,13 +66,13 @@ internal static class RecordedResources
         }
 
         string shortName = type.Name[(type.Name.LastIndexOf('.') + 1)..];
-        AdoptNewerBehavior(shortName, converted);
+        AdoptNewerBehavior(shortName, converted, version);
         if (shortName == "Cluster" && (string?)converted["type"] == "LOGICAL_DNS" && version.Minor >= 36) UseDnsExtension(converted);
         if (!version.NeedsLegacyMatchers) ReplaceLegacyMatchers(shortName, converted);
         return converted;
     }
 
-    private static void AdoptNewerBehavior(string message, JsonObject json)
+    private static void AdoptNewerBehavior(string message, JsonObject json, EnvoyVersion version)
     {
         switch (message)
         {
@@ -68,6 +83,10 @@ internal static class RecordedResources
                 var config = new JsonObject { ["explicit_http_config"] = new JsonObject { ["http2_protocol_options"] = options } };
                 json["typed_extension_protocol_options"] =
                     new JsonObject { [HttpProtocolOptions] = ProtoJson.Any(HttpProtocolOptions, config) };
+                break;
+            case "Route" when $"{json["route"]?["prefix_rewrite"]}" == "/" && $"{json["match"]!["prefix"]}" is [.., not '/'] prefix:
+                json["route"]!.AsObject().Remove("prefix_rewrite");
+                json["route"]!["regex_rewrite"] = new JsonObject { ["pattern"] = Matchers.Regex($"^{prefix}/?", version), ["substitution"] = "/" };
                 break;
             case "RouteConfiguration":
                 json.Remove("validate_clusters");
@@ -103,7 +122,16 @@ internal static class RecordedResources
 
         string prefix = (string)manager["stat_prefix"]!;
         manager["upgrade_configs"] = new JsonArray(new JsonObject { ["upgrade_type"] = "websocket" });
-        if (HasFilter("rbac")) manager["normalize_path"] = true;
+
+        // Of the recorded upstreams, only api has a router.
+        if (HasFilter("rbac") || (manager.ContainsKey("rds") && prefix.Split('.') is ["upstream", "api", ..] or [not "upstream", ..]))
+            manager["normalize_path"] = true;
+        if (HasUpstreamRoutes(manager) && manager.Remove("route_config", out JsonNode? routes))
+        {
+            var source = new JsonObject { ["ads"] = new JsonObject(), ["resource_api_version"] = "V3" };
+            manager["rds"] = new JsonObject { ["route_config_name"] = (string?)routes!["name"], ["config_source"] = source };
+        }
+
         if ((prefix == "public_listener" || prefix.StartsWith("ingress_upstream", StringComparison.Ordinal))
             && chain["transport_socket"]?["typed_config"]?["common_tls_context"] is { } tls)
         {

@@ -12,8 +12,9 @@ namespace Consul.Fast.Daemon.Tests.Xds;
 public sealed class DeltaCoreTests
 {
     private static readonly ResourceType C = ResourceType.Cluster, E = ResourceType.Endpoints, L = ResourceType.Listener;
+    private static readonly ResourceType S = ResourceType.Secret;
 
-    private readonly DeltaCore _core = new();
+    private readonly DeltaCore _core = new(Assert.Fail);
     private readonly Dictionary<ResourceType, string> _nonces = [];
 
     [Fact]
@@ -161,18 +162,38 @@ public sealed class DeltaCoreTests
     }
 
     [Fact]
-    public void Each_certificate_of_a_gateway_has_its_own_response_and_a_rejected_one_is_retried()
+    public void Each_certificate_of_a_gateway_has_its_own_response_and_a_rejected_one_is_retried_in_another_spelling()
     {
-        ResourceType secret = ResourceType.Secret;
-        Assert.Equal(("", "S a1"), (UpdateSecrets("a1 b1 c1"), Request(secret, "a", "b")));
-        Assert.Equal(("S b1", ""), (Ack(secret, "no such file"), Ack(secret)));
-        Assert.Equal(("S b2", "S a1", ""), (UpdateSecrets("a1 b2 c1"), Ack(secret), Ack(secret)));
+        Assert.Equal(("", "S a1"), (UpdateSecrets("a1 b1 c1"), Request(S, "a", "b")));
+        Assert.Equal(("S b1", ""), (Ack(S, "no such file"), Ack(S)));
+        Assert.Equal(("S b2", ""), (UpdateSecrets("a1 b2 c1"), Ack(S)));
+        Assert.Equal(("S ./a1", "", 1), (Retry(), Ack(S, "no such file"), _core.RejectedCount));
+        Assert.Equal(("S a1", "", 0), (Retry(), Ack(S), _core.RejectedCount));
+        Assert.Equal("", Retry());
 
-        string UpdateSecrets(string secrets)
+        string Retry()
         {
-            _core.Update(new ProxyResources(Parse(""), Parse(""), Parse(""), Parse("")) { Secrets = Parse(secrets) });
+            _core.RetryRejected();
             return Drain();
         }
+    }
+
+    [Fact]
+    public void Reconnecting_client_must_accept_both_spellings_of_a_certificate_that_it_lacks()
+    {
+        UpdateSecrets("a1 b1");
+        Assert.Equal(("", "S b1"), (Reconnect(S, "a1"), Request(S, "b")));
+        Assert.Equal(("S ./b1", "", 1), (Ack(S), Ack(S, "no such file"), _core.RejectedCount));
+    }
+
+    [Fact]
+    public void Cluster_keeps_its_endpoints_and_type_until_the_client_requests_listeners()
+    {
+        Update("a1", "", "l1");
+        Assert.Equal("C a1", Request(C));
+        _core.Update(new ProxyResources(Parse("a2 b1"), ResourceSet.Empty, Parse("l1"), ResourceSet.Empty));
+        Assert.Equal(("E \n\u0001a", "", "C b1", ""), (Request(E, "a"), Ack(E), Ack(C), Ack(C)));
+        Assert.Equal(("C a2", "L l1"), (Request(L), Ack(C)));
     }
 
     private static ResourceSet Parse(string resources, bool hasChildren = false) => new(
@@ -192,6 +213,14 @@ public sealed class DeltaCoreTests
     private string Update(string clusters, string endpoints, string listeners)
     {
         _core.Update(new ProxyResources(Parse(clusters, hasChildren: true), Parse(endpoints), Parse(listeners), ResourceSet.Empty));
+        return Drain();
+    }
+
+    private string UpdateSecrets(string secrets)
+    {
+        IEnumerable<XdsResource> all = Parse(secrets).Items.Select(
+            static secret => secret.WithAlternative(new(secret.Name, Encoding.UTF8.GetBytes($"./{ModelEnvoy.GetText(secret)}"), [])));
+        _core.Update(new ProxyResources(Parse(""), Parse(""), Parse(""), Parse("")) { Secrets = new(all) });
         return Drain();
     }
 

@@ -55,7 +55,7 @@ public sealed class DeltaSimulationTests
 
         private readonly Random _random;
         private readonly Queue<DeltaResponse> _responses = new();
-        private DeltaCore _core = new();
+        private DeltaCore _core = new(Assert.Fail);
         private ProxyResources _desired = null!;
 
         public Run(int seed)
@@ -137,7 +137,7 @@ public sealed class DeltaSimulationTests
         private void Reconnect()
         {
             _responses.Clear();
-            _core = new DeltaCore();
+            _core = new DeltaCore(Assert.Fail);
             _core.Update(_desired);
             Envoy.Connect();
         }

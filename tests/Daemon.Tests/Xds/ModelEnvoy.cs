@@ -1,6 +1,7 @@
 using System.Text;
 using Consul.Fast.Daemon.Envoy.Resources;
 using Consul.Fast.Daemon.Xds.Ads;
+using Consul.Fast.Daemon.Xds.Delta.Core;
 
 namespace Consul.Fast.Daemon.Tests.Xds;
 
@@ -9,12 +10,12 @@ namespace Consul.Fast.Daemon.Tests.Xds;
 /// responses are acknowledged only when no cluster is warming, and one invalid resource makes it reject the response. The valid
 /// clusters and listeners of a rejected response are still applied.
 /// </summary>
-internal sealed class ModelEnvoy
+internal sealed partial class ModelEnvoy
 {
     public const string Invalid = "invalid";
 
     private readonly Dictionary<ResourceType, Dictionary<string, XdsResource>> _held =
-        ResourceType.All.ToDictionary(static type => type, static _ => new Dictionary<string, XdsResource>());
+        ResourceType.All.Concat([ResourceType.Secret, ResourceType.ExtensionConfig]).ToDictionary(static type => type, static _ => new Dictionary<string, XdsResource>());
 
     private readonly Dictionary<ResourceType, HashSet<string>> _subscribed = [];
     private readonly HashSet<(ResourceType Type, string Name)> _awaited = [];
@@ -22,6 +23,9 @@ internal sealed class ModelEnvoy
 
     /// <summary>The requests that are on their way to the server.</summary>
     public Queue<DeltaRequest> Requests { get; } = new();
+
+    /// <summary>The text that makes a resource invalid.</summary>
+    public string RejectedText { get; set; } = Invalid;
 
     public bool IsWarming => _awaited.Count > 0;
 
@@ -42,11 +46,32 @@ internal sealed class ModelEnvoy
         Subscribe(ResourceType.Listener, ResourceType.Route);
     }
 
+    /// <summary>Subscribes to the secrets and the rules of a sidecar with dynamic updates.</summary>
+    public void SubscribeToDynamicResources()
+    {
+        Request(ResourceType.Secret).Subscribe.AddRange(["leaf", "roots"]);
+        Request(ResourceType.ExtensionConfig).Subscribe.Add("intentions");
+        (_subscribed[ResourceType.Secret], _subscribed[ResourceType.ExtensionConfig]) = (["leaf", "roots"], ["intentions"]);
+    }
+
+    /// <summary>Exchanges messages with a server until neither has any to send.</summary>
+    public void Settle(DeltaCore server)
+    {
+        for (int step = 0; step < 1000; step++)
+        {
+            if (server.Next() is { } response) Receive(response);
+            else if (Requests.TryDequeue(out DeltaRequest? request)) Assert.True(server.Receive(request, isEnvoy: true));
+            else return;
+        }
+
+        Assert.Fail("the exchange does not end");
+    }
+
     public void Receive(DeltaResponse response)
     {
         ResourceType type = response.Type;
         var reply = new DeltaRequest { TypeUrl = type.Url, Nonce = response.Nonce };
-        XdsResource[] valid = [.. response.Resources.Where(static resource => !GetText(resource).Contains(Invalid, StringComparison.Ordinal))];
+        XdsResource[] valid = [.. response.Resources.Where(resource => !GetText(resource).Contains(RejectedText, StringComparison.Ordinal))];
         if (valid.Length < response.Resources.Count) reply.Error = Invalid;
         if (valid.Length == response.Resources.Count || type == ResourceType.Cluster || type == ResourceType.Listener)
             Apply(response with { Resources = valid });

@@ -23,6 +23,8 @@ public sealed class EnvoyLaunchTests(SharedAgent shared) : IClassFixture<SharedA
     [Theory]
     [Trait("LinuxOnly", "needs exec and memfd_create")]
     [InlineData("-l debug", "--disable-hot-restart --drain-strategy immediate -l debug")]
+    [InlineData("--drain-time-s 30", "--disable-hot-restart --drain-strategy immediate --drain-time-s 30")]
+    [InlineData("--drain-time-s 30 --disable-hot-restart", "--drain-strategy immediate --drain-time-s 30 --disable-hot-restart")]
     [InlineData("--restart-epoch=1 --drain-strategy gradual", "--restart-epoch=1 --drain-strategy gradual")]
     public async Task Envoy_replaces_the_process_and_reads_the_bootstrap_from_memory(string options, string expected)
     {

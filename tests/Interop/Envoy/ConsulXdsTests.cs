@@ -37,10 +37,12 @@ public sealed partial class ConsulXdsTests
 
     private static async Task<IEnumerable<string>> CompareAsync(int consulPort, int ownPort, string proxy, EnvoyVersion version)
     {
+        List<ServedResource> consuls = await MeshFixture.FetchAsync(consulPort, proxy, version);
         string[] expected =
         [
-            .. (await MeshFixture.FetchAsync(consulPort, proxy, version))
-                .SelectMany(resource => Flatten(resource.Label, RecordedResources.Upgrade(resource.Message, resource.Decode(), version))),
+            .. consuls.SelectMany(resource => Flatten(resource.Label, RecordedResources.Upgrade(resource.Message, resource.Decode(), version))),
+            .. consuls.SelectMany(resource => RecordedResources.ExtractRoutes(resource.Decode(), version))
+                .SelectMany(routes => Flatten($"{proxy} RouteConfiguration {routes["name"]}", routes)),
         ];
         List<ServedResource> own = await MeshFixture.FetchAsync(ownPort, proxy, version);
         string[] actual =

@@ -159,6 +159,8 @@ internal sealed class VaultCaLab : IDisposable
     {
         string leaf = (await RequestLeafAsync(server)).Expect(200).Json.GetProperty("CertPEM").GetString()!;
         Assert.All([await ReadRootAsync(server), .. others], root => Assert.True(Verifies(leaf, root), $"{root}\n{leaf}"));
+        using var certificate = X509Certificate2.CreateFromPem(leaf);
+        Assert.Empty(certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().Single().EnumerateDnsNames());
     }
 
     public async Task WaitUntilSignsAsync(ClusterAgent server, params JsonElement[] others)

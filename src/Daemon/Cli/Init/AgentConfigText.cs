@@ -14,6 +14,13 @@ internal sealed record AgentConfigText(ClusterDescription Cluster, string Datace
     public const int HttpsPort = 8501;
     public const string PackageDataDirectory = "/var/lib/consul-fast";
 
+    private const string DynamicUpdates = """
+
+        # Envoy sidecars get new certificates and intentions without closing their connections.
+        xds { dynamic_updates = true }
+
+        """;
+
     /// <summary>Whether the hosts use API version 1.21. Otherwise the key is omitted, because older binaries do not know it.</summary>
     public bool UsesNewestApi { get; init; } = true;
 
@@ -39,7 +46,8 @@ internal sealed record AgentConfigText(ClusterDescription Cluster, string Datace
 
     /// <summary>Formats a host's <c>agent.hcl</c>. It never lets a server form a cluster; see <see cref="BootstrapText"/>.</summary>
     public string FormatAgent(NewHost host) =>
-        FormatCommon(host) + (UsesNewestApi ? FormatApiVersion() : "") + (host.IsServer ? FormatServer(host) : "")
+        FormatCommon(host) + (Cluster.UsesDynamicUpdates ? DynamicUpdates : "") + (UsesNewestApi ? FormatApiVersion() : "")
+        + (host.IsServer ? FormatServer(host) : "")
         + (IsSecondary ? $"\nprimary_datacenter = \"{Cluster.Primary.Name}\"\n" : "")
         + (host.IsServer && Cluster.Datacenters.Count > 1 ? $"retry_join_wan = {FormatAddresses(Cluster.GetWanPeers(Datacenter))}\n" : "");
 

@@ -13,6 +13,9 @@ internal sealed record ClusterDescription(IReadOnlyList<DatacenterDescription> D
     /// <summary>Whether hosts get <c>acl.restrict_escape_hatches</c>. The hosts of an earlier version's cluster may not know it.</summary>
     public bool RestrictsEscapeHatches { get; init; } = true;
 
+    /// <summary>Whether hosts get <c>xds.dynamic_updates</c>. Those of an earlier version's cluster do not.</summary>
+    public bool UsesDynamicUpdates { get; init; } = true;
+
     public DatacenterDescription Primary => Datacenters[0];
 
     /// <exception cref="UnexpectedShapeException">The JSON does not describe a cluster.</exception>
@@ -20,6 +23,7 @@ internal sealed record ClusterDescription(IReadOnlyList<DatacenterDescription> D
         new([DatacenterDescription.Read(root), .. root.Items("Secondaries").Select(DatacenterDescription.Read)], root.Flag("Audit"))
         {
             RestrictsEscapeHatches = root.Flag("RestrictEscapeHatches"),
+            UsesDynamicUpdates = root.Flag("DynamicUpdates"),
         };
 
     /// <param name="name">Empty for the primary datacenter.</param>
@@ -43,6 +47,7 @@ internal sealed record ClusterDescription(IReadOnlyList<DatacenterDescription> D
         Primary.WriteFields(writer);
         writer.WriteBoolean("Audit", HasAudit);
         writer.WriteBoolean("RestrictEscapeHatches", RestrictsEscapeHatches);
+        writer.WriteBoolean("DynamicUpdates", UsesDynamicUpdates);
         writer.WriteStartArray("Secondaries");
         foreach (DatacenterDescription secondary in Datacenters.Skip(1))
         {

@@ -214,6 +214,7 @@ internal sealed class SectionBuilder(ConfigReader reader, ConfigEnvironment envi
         PeeringEnabled = FlagOr("peering.enabled", version.EnablesPeeringByDefault),
         UsesCentralSettings = reader.Flag("enable_central_service_config"),
         AllowsByDefault = IntentionPolicy.Read(reader, version),
+        UsesDynamicUpdates = reader.Flag("xds.dynamic_updates"),
         CaProvider = reader.Explicit.Text("connect.ca_provider"),
         CaConfig = reader.Object("connect.ca_config") is { } settings ? ConfigBlock.ToFreeMap(settings) : null,
     };

@@ -18,6 +18,9 @@ internal sealed record ConnectConfig
     /// <summary>Whether connections that match no intention are allowed; null if the ACL default policy decides.</summary>
     public bool? AllowsByDefault { get; init; }
 
+    /// <summary>The default of <c>envoy_dynamic_updates</c> for the sidecars that this agent serves.</summary>
+    public bool UsesDynamicUpdates { get; init; }
+
     /// <summary>The CA provider; empty for the built-in CA.</summary>
     public string CaProvider { get; init; } = "";
 

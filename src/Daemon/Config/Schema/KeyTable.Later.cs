@@ -84,7 +84,7 @@ internal static partial class KeyTable
         new("telemetry.enable_host_metrics", KeyType.Bool, Default: false,
             Description: "Reports the host's CPU, memory and disk usage as `consul.host.*`."),
         new("telemetry.retry_failed_connection", KeyType.Bool, KeyEffect.NotYet),
-        new("xds", KeyType.Block, Description: "Settings for the xDS streams of dataplanes."),
+        new("xds", KeyType.Block, Description: "Settings for the xDS streams of proxies and dataplanes."),
         new("xds.update_max_per_second", KeyType.Float, ComputedDefault: "no limit",
             Description: "Updates per second over all dataplanes of this server, at least 1. Zero or less means no limit."),
     ];

@@ -64,5 +64,8 @@ internal static partial class KeyTable
             Description: "How long snapshots are retained. Zero retains them indefinitely."),
         new("stop_on_stdin_close", KeyType.Bool, Default: false,
             Description: "Stops the agent as on SIGINT when its standard input ends, so that it does not outlive a parent process."),
+        new("xds.dynamic_updates", KeyType.Bool, Default: false,
+            Description: "The default of [`envoy_dynamic_updates`](mesh.md#dynamic-updates) for the sidecars that this agent serves. "
+                + "Written by `init`."),
     ];
 }

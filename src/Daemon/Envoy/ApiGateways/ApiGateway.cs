@@ -60,12 +60,8 @@ internal sealed class ApiGateway(ProxyContext proxy, IssuedCert leaf, IReadOnlyD
             _layout.AddListener((certificates.Length > 0 ? json.WithTlsInspector() : json).WithAccessLogs(proxy));
         }
 
-        JsonObject CreateFilter(string statPrefix)
-        {
-            if (!isHttp) return Listeners.TcpProxy(statPrefix, chains[services[0]].GetClusterName());
-            JsonObject filter = ConnectionManagers.WithRds(proxy, statPrefix, definition.Protocol, port).WithTracing(proxy);
-            ConnectionManagers.NormalizeRequests(filter["typed_config"]!, proxy.Mesh);
-            return filter;
-        }
+        JsonObject CreateFilter(string statPrefix) => isHttp
+            ? ConnectionManagers.WithRds(proxy, statPrefix, definition.Protocol, port).WithTracing(proxy).WithNormalization(proxy)
+            : Listeners.TcpProxy(statPrefix, chains[services[0]].GetClusterName());
     }
 }

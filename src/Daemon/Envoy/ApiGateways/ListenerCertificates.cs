@@ -21,15 +21,22 @@ internal sealed class ListenerCertificates(
     };
 
     /// <summary>Envoy reloads the files of a secret when they are replaced, but never the files that a listener names itself.</summary>
-    public static XdsResource CreateSecret(FileSystemCertificateConfigEntry files) => XdsResource.Create(ResourceType.Secret, new()
+    /// <returns>A secret whose alternative has the path <c>DIR/./FILE</c> for the certificate.</returns>
+    public static XdsResource CreateSecret(FileSystemCertificateConfigEntry files)
     {
-        ["name"] = files.Name,
-        ["tls_certificate"] = new JsonObject
+        string path = files.Certificate;
+        return Create(path).WithAlternative(Create(path.Insert(path.AsSpan().LastIndexOfAny('/', '\\') + 1, "./")));
+
+        XdsResource Create(string certificate) => XdsResource.Create(ResourceType.Secret, new()
         {
-            ["certificate_chain"] = new JsonObject { ["filename"] = files.Certificate },
-            ["private_key"] = new JsonObject { ["filename"] = files.PrivateKey },
-        },
-    });
+            ["name"] = files.Name,
+            ["tls_certificate"] = new JsonObject
+            {
+                ["certificate_chain"] = new JsonObject { ["filename"] = certificate },
+                ["private_key"] = new JsonObject { ["filename"] = files.PrivateKey },
+            },
+        });
+    }
 
     /// <summary>
     /// Of several certificates, each inline one gets a chain for its names. The last chain serves all other names, with the certificates

@@ -22,16 +22,17 @@ internal sealed class ChainRoutes(CompiledDiscoveryChain chain, EnvoyVersion ver
     {
         DiscoveryGraphNode next = chain.GetNode(definition.NextNode);
         ServiceRouteDestination destination = definition.Definition?.Destination ?? new();
+        ServiceRouteHttpMatch match = definition.Definition?.Match?.Http ?? new();
         JsonObject action = next.Splits is { } splits
             ? new JsonObject { ["weighted_clusters"] = WeightedClusters(splits) } : new JsonObject { ["cluster"] = NameCluster(next) };
 
-        action["prefix_rewrite"] = destination.PrefixRewrite.Length > 0 ? destination.PrefixRewrite : null;
+        if (destination.PrefixRewrite.Length > 0) Rewrite(action, match, destination.PrefixRewrite);
         action["timeout"] = Timeout(destination.RequestTimeoutNs) ?? Timeout(next.Resolver?.RequestTimeoutNs ?? 0);
         action["idle_timeout"] = Timeout(destination.IdleTimeoutNs);
         action["retry_policy"] = RetryPolicy(destination);
         action["hash_policy"] = HashPolicies(next.LoadBalancer);
 
-        var route = new JsonObject { ["match"] = Match(definition.Definition?.Match?.Http ?? new()), ["route"] = action };
+        var route = new JsonObject { ["match"] = Match(match), ["route"] = action };
         HeaderModifiers.Apply(route, destination.RequestHeaders, destination.ResponseHeaders, version);
         return route;
     }
@@ -39,6 +40,25 @@ internal sealed class ChainRoutes(CompiledDiscoveryChain chain, EnvoyVersion ver
     /// <summary>Builds the <c>hash_policy</c> of a route, or returns null if the load balancer does not hash.</summary>
     public static JsonArray? HashPolicies(LoadBalancer? balancer) =>
         balancer is { Policy: "ring_hash" or "maglev", HashPolicies: { } policies } ? policies.Select(Translate).ToJsonArray() : null;
+
+    /// <summary>Envoy's <c>prefix_rewrite</c> would turn <c>/api/cart</c> into <c>//cart</c> if <c>/api</c> becomes <c>/</c>.</summary>
+    private void Rewrite(JsonObject action, ServiceRouteHttpMatch match, string replacement)
+    {
+        // A prefix can include the query, but a pattern cannot.
+        if (!replacement.EndsWith('/') || match.PathPrefix is "" or [.., '/'] || match.PathPrefix.Contains('?', StringComparison.Ordinal))
+        {
+            action["prefix_rewrite"] = replacement;
+            return;
+        }
+
+        // The prefix also matches /api../admin, which must not leave the folder that replaces it.
+        string end = replacement == "/" ? "/?" : @"(?:\.\.(?:/|$)|/)?";
+        action["regex_rewrite"] = new JsonObject
+        {
+            ["pattern"] = Matchers.Regex($"{(match.CaseInsensitive ? "(?i)" : "")}^{Matchers.EscapeRegex(match.PathPrefix)}{end}", version),
+            ["substitution"] = replacement.Replace(@"\", @"\\", StringComparison.Ordinal),
+        };
+    }
 
     private JsonObject Match(ServiceRouteHttpMatch http)
     {

@@ -40,6 +40,13 @@ internal static class ConnectionManagers
     /// <summary>Replaces <c>x-forwarded-client-cert</c> with the client's certificate, so that the next proxy can trust it.</summary>
     public static JsonObject WithOnlyClientCertificate(this JsonObject filter) => ForwardClientCertificate(filter, "SANITIZE_SET");
 
+    /// <summary>Applies <see cref="NormalizeRequests"/> to a connection manager that routes by path.</summary>
+    public static JsonObject WithNormalization(this JsonObject filter, ProxyContext proxy)
+    {
+        NormalizeRequests(filter["typed_config"]!, proxy.Mesh);
+        return filter;
+    }
+
     /// <summary>Without normalization, a request for <c>/x/../admin</c> would avoid an intention or a route for <c>/admin</c>.</summary>
     /// <param name="manager">The settings of a connection manager.</param>
     public static void NormalizeRequests(JsonNode manager, MeshConfigEntry? mesh)

@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Consul.Fast.Daemon.Envoy.EscapeHatches;
-using Consul.Fast.Daemon.Envoy.Peers;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Envoy.Common;
@@ -19,19 +18,15 @@ internal static class DynamicUpdates
     public static bool IsEnabled(ProxyContext proxy)
     {
         // Gateways inherit the option from proxy-defaults, so it is no mistake there.
-        if (proxy.Service.Kind != ServiceKinds.ConnectProxy || !proxy.Config.Flag(Key)) return false;
+        if (proxy.Service.Kind != ServiceKinds.ConnectProxy) return false;
+        bool? own = proxy.Config.OptionalFlag(Key);
+        if (!(own ?? proxy.Snapshot.Agent.UsesDynamicUpdates)) return false;
         string? blocker = proxy.Version.Minor < OldestMinor ? $"needs Envoy 1.{OldestMinor}"
             : proxy.Config.Text(EscapeHatch.PublicListenerKey).Length > 0 ? $"cannot be combined with {EscapeHatch.PublicListenerKey}"
             : null;
-        if (blocker is not null) proxy.Warn($"ignoring {Key}, which {blocker}");
+        if (blocker is not null && own is not null) proxy.Warn($"ignoring {Key}, which {blocker}");
         return blocker is null;
     }
-
-    /// <summary>
-    /// Returns whether the public listener loads its certificates and rules separately. An exported service's listener contains them: if a
-    /// peer's roots arrived before the rules that name trust domains, the peer's services would pass as the local ones.
-    /// </summary>
-    public static bool IsEnabledForInbound(ProxyContext proxy, TrustedPeers peers) => peers.IsEmpty && IsEnabled(proxy);
 
     /// <summary>
     /// Creates the config source of all secrets and rules. Envoy sends no subscription for a known secret with a different source. Without

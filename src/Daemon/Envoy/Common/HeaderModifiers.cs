@@ -6,7 +6,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Envoy.Common;
 
-/// <summary>Translates the header changes of config entries. Omits those that Envoy rejects, and escapes lone percent signs.</summary>
+/// <summary>Translates the header changes of config entries. Omits those that Envoy rejects, and escapes invalid commands.</summary>
 internal static class HeaderModifiers
 {
     /// <param name="target">A virtual host, a route or a weighted cluster, which have the same fields for headers.</param>
@@ -27,7 +27,8 @@ internal static class HeaderModifiers
 
     private static IEnumerable<JsonObject> Options(SortedMap<string>? headers, bool replace, EnvoyVersion version) =>
         from header in headers ?? SortedMap<string>.Empty
-        let value = EnvoyValues.IsValidFormat(header.Value) ? header.Value : header.Value.Replace("%", "%%", StringComparison.Ordinal)
+        let isInvalid = FormatStrings.FindProblems(header.Value).Any()
+        let value = isInvalid ? header.Value.Replace("%", "%%", StringComparison.Ordinal) : header.Value
         where EnvoyValues.CheckHeaderChange(header.Key, value) is null
         select new JsonObject
         {

@@ -29,11 +29,15 @@ internal sealed class OpaqueConfig(FreeMap? map, Action<string> warn, string pat
         _ => Ignore<string>(key, "a string") ?? "",
     };
 
-    public bool Flag(string key) => Text(key).ToLowerInvariant() switch
+    public bool Flag(string key) => OptionalFlag(key) ?? false;
+
+    /// <returns>Null if the key is unset.</returns>
+    public bool? OptionalFlag(string key) => Text(key).ToLowerInvariant() switch
     {
-        "" or "0" or "f" or "false" => false,
+        "" => null,
+        "0" or "f" or "false" => false,
         "1" or "t" or "true" => true,
-        _ => Ignore<bool>(key, "a boolean"),
+        _ => Ignore<bool?>(key, "a boolean"),
     };
 
     /// <summary>Reads an integer from zero to <paramref name="maximum"/>.</summary>

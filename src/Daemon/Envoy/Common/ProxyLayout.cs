@@ -42,6 +42,8 @@ internal sealed class ProxyLayoutBuilder
 
     public void AddListener(JsonObject listener) => _listeners.Add(XdsResource.Create(ResourceType.Listener, listener));
 
+    public void AddListener(XdsResource listener) => _listeners.Add(listener);
+
     public void AddRoutes(JsonObject configuration) => _routes.Add(XdsResource.Create(ResourceType.Route, configuration));
 
     public void AddAll(ProxyLayoutBuilder other)

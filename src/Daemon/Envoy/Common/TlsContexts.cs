@@ -53,10 +53,16 @@ internal static class TlsContexts
     /// <param name="protocol">The protocol to offer with ALPN, or empty.</param>
     public static JsonObject MeshDownstream(ProxyContext proxy, IssuedCert leaf, TrustedPeers peers, string protocol = "")
     {
-        bool isDynamic = DynamicUpdates.IsEnabledForInbound(proxy, peers);
-        JsonObject common = isDynamic ? FromLeafSecret(proxy, proxy.Mesh.Tls?.Incoming) : FromLeaf(proxy, leaf, proxy.Mesh.Tls?.Incoming);
-        if (isDynamic) common["validation_context_sds_secret_config"] = DynamicUpdates.ReferToSecret(DynamicUpdates.RootsSecret);
+        JsonObject common = FromLeaf(proxy, leaf, proxy.Mesh.Tls?.Incoming);
         if (!peers.IsEmpty) common["validation_context"] = TrustByDomain(proxy.Roots, peers);
+        return Downstream(common, protocol, requireClientCertificate: true);
+    }
+
+    /// <summary>Like <see cref="MeshDownstream"/> without peers, but loads the leaf certificate and the roots by SDS.</summary>
+    public static JsonObject DynamicDownstream(ProxyContext proxy, string protocol)
+    {
+        JsonObject common = FromLeafSecret(proxy, proxy.Mesh.Tls?.Incoming);
+        common["validation_context_sds_secret_config"] = DynamicUpdates.ReferToSecret(DynamicUpdates.RootsSecret);
         return Downstream(common, protocol, requireClientCertificate: true);
     }
 

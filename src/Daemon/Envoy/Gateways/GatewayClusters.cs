@@ -14,14 +14,15 @@ internal static class GatewayClusters
 
     /// <summary>Returns the cluster of a local service, followed by the clusters of its subsets.</summary>
     /// <param name="connect">Selects the service's proxies instead of its instances.</param>
-    public static IEnumerable<(string Name, ServiceTarget Target)> ForService(
+    public static IEnumerable<(string Name, string Subset, ServiceTarget Target)> ForService(
         ProxyContext proxy, string service, ServiceResolverConfigEntry resolver, bool connect)
     {
         string name = $"{service}.default.{proxy.Datacenter}.internal.{proxy.Roots.TrustDomain}";
         SortedMap<ServiceResolverSubset> subsets = resolver.Subsets ?? SortedMap<ServiceResolverSubset>.Empty;
         if (!subsets.TryGetValue(resolver.DefaultSubset, out ServiceResolverSubset unnamed)) unnamed = ServiceResolverSubset.None;
-        yield return (name, Select(unnamed));
-        foreach ((string subsetName, ServiceResolverSubset subset) in subsets) yield return ($"{subsetName}.{name}", Select(subset));
+        yield return (name, "", Select(unnamed));
+        foreach ((string subsetName, ServiceResolverSubset subset) in subsets)
+            yield return ($"{subsetName}.{name}", subsetName, Select(subset));
 
         ServiceTarget Select(ServiceResolverSubset subset) =>
             new(new(service, proxy.Datacenter, connect, subset.Filter), subset.OnlyPassing);

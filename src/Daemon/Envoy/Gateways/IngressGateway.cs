@@ -93,7 +93,7 @@ internal sealed class IngressGateway(ProxyContext proxy, IngressGatewayConfigEnt
             var domains = new HashSet<string>(served.SelectMany(static backend => backend.Hosts), StringComparer.OrdinalIgnoreCase);
             _layout.AddRoutes(Routes.Configuration(proxy, routes, served.Select(backend => CreateVirtualHost(backend, port, domains))));
             JsonObject manager = ConnectionManagers.WithRds(proxy, $"ingress_upstream_{routes}", listener.Protocol, routes);
-            return CreateChain(manager.WithTracing(proxy), settings, listener.Protocol);
+            return CreateChain(manager.WithTracing(proxy).WithNormalization(proxy), settings, listener.Protocol);
         }
     }
 

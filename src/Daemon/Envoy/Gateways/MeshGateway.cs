@@ -51,7 +51,7 @@ internal sealed class MeshGateway(ProxyContext proxy)
         if (summary is not { IsEmpty: false }) return;
         // Hash policies need the requests, which a mesh gateway cannot read.
         LoadBalancer? balancer = resolver.LoadBalancer is { Policy: "ring_hash" or "maglev" } ? null : resolver.LoadBalancer;
-        foreach ((string name, ServiceTarget target) in GatewayClusters.ForService(proxy, service, resolver, connect: true))
+        foreach ((string name, _, ServiceTarget target) in GatewayClusters.ForService(proxy, service, resolver, connect: true))
         {
             GatewayClusters.Add(
                 _layout, proxy, name, target, resolver.ConnectTimeoutNs, cluster => Clusters.SetLoadBalancer(cluster, balancer));

@@ -3,6 +3,7 @@ using Consul.Fast.Daemon.Envoy.Common;
 using Consul.Fast.Daemon.Envoy.Jwt;
 using Consul.Fast.Daemon.Envoy.Peers;
 using Consul.Fast.Daemon.Envoy.Rbac;
+using Consul.Fast.Daemon.Envoy.Resources;
 using Consul.Fast.Daemon.Envoy.Schema;
 using Consul.Fast.Daemon.Envoy.Sidecar;
 using Consul.Fast.Daemon.Envoy.Snapshot;
@@ -19,6 +20,7 @@ internal sealed class TerminatingGateway(ProxyContext proxy)
 {
     private readonly ProxyLayoutBuilder _layout = new();
     private readonly SortedDictionary<string, JsonObject> _chains = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, ChainAccess> _access = [];
 
     public static ProxyLayout? Generate(ProxyContext proxy)
     {
@@ -55,8 +57,10 @@ internal sealed class TerminatingGateway(ProxyContext proxy)
         if (service is { CaFile: "", Sni.Length: > 0 }) proxy.Warn($"ignoring the SNI of {service.Name}; TLS requires CAFile");
         var enforcer = new IntentionEnforcer(snapshot, access, proxy.Mesh, proxy.Version);
         var backend = new TerminatedService(service, AppProtocols.Read(proxy, service.Name, settings), leaf, enforcer, access.Peers);
+        if (ExportedRedirects.FindServerNames(snapshot, service.Name, backend.IsHttp ? TrustedPeers.None : access.Peers) is not { } names)
+            return;
         if (backend.IsHttp) JwksClusters.Add(_layout, proxy, enforcer.Providers);
-        if (isInCatalog) AddInstances(backend, resolvers is [ServiceResolverConfigEntry resolver] ? resolver : new());
+        if (isInCatalog) AddInstances(backend, resolvers is [ServiceResolverConfigEntry resolver] ? resolver : new(), names);
         foreach (DestinationAddress address in DestinationAddress.FindAll(proxy, service.Name, settings.Destination))
         {
             JsonObject cluster = GatewayClusters.ForDestination(proxy, address);
@@ -82,11 +86,11 @@ internal sealed class TerminatingGateway(ProxyContext proxy)
         return false;
     }
 
-    private void AddInstances(TerminatedService backend, ServiceResolverConfigEntry resolver)
+    /// <param name="peerNames">The SNIs that a mesh gateway passes on for the TCP connections of peers, by subset.</param>
+    private void AddInstances(TerminatedService backend, ServiceResolverConfigEntry resolver, ILookup<string, string> peerNames)
     {
-        // A mesh gateway passes a peer's TCP connections on with their SNI. They belong to the first cluster, which has no subset name.
-        IEnumerable<string> peerNames = backend.IsHttp ? [] : backend.Peers.GetServerNames(backend.Link.Name);
-        foreach ((string name, ServiceTarget target) in GatewayClusters.ForService(proxy, backend.Link.Name, resolver, connect: false))
+        foreach ((string name, string subset, ServiceTarget target) in
+            GatewayClusters.ForService(proxy, backend.Link.Name, resolver, connect: false))
         {
             GatewayClusters.Add(_layout, proxy, name, target, resolver.ConnectTimeoutNs, cluster =>
             {
@@ -99,8 +103,7 @@ internal sealed class TerminatingGateway(ProxyContext proxy)
                 ["hash_policy"] = ChainRoutes.HashPolicies(resolver.LoadBalancer),
                 ["timeout"] = resolver.RequestTimeoutNs > 0 ? ProtoJson.Duration(resolver.RequestTimeoutNs) : null,
             };
-            AddChain(name, backend, action, peerNames);
-            peerNames = [];
+            AddChain(name, backend, action, peerNames[subset]);
         }
     }
 
@@ -130,6 +133,7 @@ internal sealed class TerminatingGateway(ProxyContext proxy)
         backend.Enforcer.Protect(chain, backend.IsHttp);
         // Like the cluster, the chain belongs to the first service if a subset and a service with a dot have the same name.
         _chains.TryAdd(name, chain.ForServerNames([name, .. otherServerNames]));
+        _access.TryAdd(name, backend.Enforcer.Describe(proxy.Roots, backend.IsHttp));
     }
 
     private JsonObject OriginateTls(LinkedService service)
@@ -155,7 +159,7 @@ internal sealed class TerminatingGateway(ProxyContext proxy)
         IEnumerable<JsonObject> chains = _chains.Values.Select(static chain => chain.DeepClone().AsObject())
             .Append(Listeners.FilterChain(Listeners.TcpProxy($"terminating_gateway.{name}", cluster: "")));
         JsonObject listener = Listeners.Create(name, address.Address, address.Port, Listeners.Inbound, chains);
-        _layout.AddListener(listener.WithTlsInspector().WithAccessLogs(proxy));
+        _layout.AddListener(XdsResource.CreateListener(listener.WithTlsInspector().WithAccessLogs(proxy), new ListenerAccess(_access)));
     }
 
     /// <summary>A linked service, with the identity and the intentions that all its filter chains share.</summary>

@@ -72,8 +72,8 @@ internal sealed class ExportedChains(ProxyLayoutBuilder layout, ProxyContext pro
         AddClusters(chain, leaf);
         JsonArray routes = new ChainRoutes(chain, proxy.Version, NameCluster).CreateAll();
         layout.AddRoutes(Routes.Configuration(proxy, service, Routes.VirtualHost(service, routes)));
-        JsonObject filterChain = Listeners.FilterChain(
-            ConnectionManagers.WithRds(proxy, statPrefix, chain.Protocol, service).WithTracing(proxy).WithOnlyClientCertificate());
+        JsonObject manager = ConnectionManagers.WithRds(proxy, statPrefix, chain.Protocol, service);
+        JsonObject filterChain = Listeners.FilterChain(manager.WithTracing(proxy).WithNormalization(proxy).WithOnlyClientCertificate());
         filterChain["transport_socket"] = TlsContexts.MeshDownstream(proxy, leaf, consumers);
         return filterChain;
     }

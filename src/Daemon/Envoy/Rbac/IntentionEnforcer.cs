@@ -5,6 +5,7 @@ using Consul.Fast.Daemon.Envoy.Resources;
 using Consul.Fast.Daemon.Envoy.Schema;
 using Consul.Fast.Daemon.Envoy.Snapshot;
 using Consul.Fast.Daemon.Envoy.Validation;
+using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.ConfigEntries;
 
@@ -55,6 +56,14 @@ internal sealed class IntentionEnforcer(IMeshSnapshot snapshot, InboundAccess ac
 
     /// <summary>Returns what the result of <see cref="BuildRules"/> allows.</summary>
     public AccessSummary Summarize(bool isHttp) => Rules.Summarize(EnforcedIntentions, isHttp);
+
+    /// <summary>Returns whom a filter chain admits after <see cref="Protect"/>.</summary>
+    public ChainAccess Describe(IndexedCARoots roots, bool isHttp) => new(
+        Summarize(isHttp),
+        [
+            .. roots.Roots.Select(static root => root.RootCert), .. access.Peers.Items.SelectMany(static peer => peer.Roots),
+            .. (isHttp ? Providers : []).Select(static provider => JwtFilter.Create([provider]).ToJsonString()),
+        ]);
 
     private void ProtectRequests(JsonObject manager, JsonObject rules)
     {

@@ -24,6 +24,15 @@ internal sealed class RbacPrincipals(TrustedPeers peers, bool isHttp, EnvoyVersi
     private const string AnySegment = "[^/]+";
     private const string ForwardedHeader = "x-forwarded-client-cert";
 
+    /// <summary>
+    /// The fields of the header's first element before and after its URI. They admit no other URI, so a subject or a DNS name that
+    /// contains one cannot pass as the caller's identity.
+    /// </summary>
+    private const string FieldsBeforeUri = """^[^;,]+(?:;(?:By|Hash)=[^;,]*|;\w+="(?:[^"\\]|\\.)*")*""";
+
+    /// <inheritdoc cref="FieldsBeforeUri"/>
+    private const string FieldsAfterUri = "(?:;DNS=[^;,]*)*(?:,.*)?$";
+
     /// <param name="exceptions">The sources that take precedence over a wildcard.</param>
     public JsonNode Match(RbacSource source, params IEnumerable<RbacSource> exceptions) => MatchAll(
         [
@@ -55,7 +64,7 @@ internal sealed class RbacPrincipals(TrustedPeers peers, bool isHttp, EnvoyVersi
 
         // Any client can send the header, but the gateway replaces it, so its first element is the certificate that the gateway verified.
         // The wildcard must not match the fields after a URI, because no named source would then take precedence over it.
-        string first = $"^[^,]+;URI={CreatePattern(domain, source, wildcard: "[^/;,]+")}(?:,.*)?$";
+        string first = $"{FieldsBeforeUri};URI={CreatePattern(domain, source, wildcard: "[^/;,]+")}{FieldsAfterUri}";
         var header = new HttpHeaderMatch(ForwardedHeader, Present: false, "", "", "", Regex: first, Invert: false);
         return MatchAll([MatchCertificate($"spiffe://{local}/gateway/mesh/dc/{AnySegment}"), MatchHeader(header)], Id);
     }

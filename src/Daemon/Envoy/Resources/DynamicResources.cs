@@ -23,7 +23,11 @@ internal sealed record DynamicIntentions(ResourceType Type, RuleSet Rules, RuleS
     {
         JsonObject listener = JsonNode.Parse(Listener)!.AsObject();
         ListenerJson.GetFilterChains(listener).First()["name"] = $"intentions-{generation}";
-        return XdsResource.Create(ResourceType.Listener, listener).WithGeneration(generation);
+
+        // The rules are not part of the listener, so a chain loses access exactly when it must drain.
+        var access = new ListenerAccess(ListenerJson.GetFilterChains(listener)
+            .ToDictionary(static chain => (string?)chain["name"] ?? "", static _ => ChainAccess.Unchecked));
+        return XdsResource.CreateListener(listener, access).WithGeneration(generation);
     }
 }
 

@@ -27,6 +27,11 @@ internal static class ListenerJson
     public static bool IsProtected(JsonObject listener) => GetFilterChains(listener).Any(static chain =>
         chain["transport_socket"]?["typed_config"]?["require_client_certificate"]?.GetValueKind() == JsonValueKind.True);
 
+    /// <summary>Removes the loggers of the listener and of its filters, and returns whether there were any.</summary>
+    public static bool RemoveAccessLogs(JsonObject listener) => GetFilterChains(listener)
+        .SelectMany(static chain => GetItems(chain, "filters")).Select(static filter => filter["typed_config"]).OfType<JsonObject>()
+        .Append(listener).Aggregate(false, static (hadLogs, owner) => owner.Remove("access_log") || hadLogs);
+
     /// <summary>Returns the messages in a list field, which may be absent.</summary>
     public static IEnumerable<JsonObject> GetItems(JsonObject? message, string field) =>
         (message?[field] as JsonArray ?? []).OfType<JsonObject>();

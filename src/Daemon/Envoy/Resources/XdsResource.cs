@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
+using Consul.Fast.Daemon.Envoy.Rbac;
 using Consul.Fast.Daemon.Envoy.Schema;
 using Consul.Fast.Daemon.Envoy.Snapshot;
 
@@ -24,6 +25,12 @@ internal sealed class XdsResource(string name, ResourceBytes bytes, IReadOnlyLis
     /// <summary>Whether this is a listener that authenticates its clients, and so enforces intentions.</summary>
     public bool IsProtected { get; init; }
 
+    /// <summary>Whom a listener with intentions admits. Null for any other resource.</summary>
+    public ListenerAccess? Access { get; init; }
+
+    /// <summary>What to send instead if the client rejects this resource, or null.</summary>
+    public XdsResource? Alternative { get; init; }
+
     /// <inheritdoc cref="ResourceBytes.Join"/>
     public ReadOnlySpan<byte> Encoded => bytes.Join();
 
@@ -44,6 +51,21 @@ internal sealed class XdsResource(string name, ResourceBytes bytes, IReadOnlyLis
         return new XdsResource(name, encoded, children) { IsProtected = type == ResourceType.Listener && ListenerJson.IsProtected(json) };
     }
 
+    /// <summary>Encodes a listener with intentions. Its alternative has no access logs, which a host may be unable to write.</summary>
+    /// <param name="listener">Loses its access logs.</param>
+    /// <exception cref="ResourceException">The JSON is not a listener.</exception>
+    public static XdsResource CreateListener(JsonObject listener, ListenerAccess access)
+    {
+        XdsResource complete = Create(ResourceType.Listener, listener);
+        XdsResource? withoutLogs = ListenerJson.RemoveAccessLogs(listener) ? CreateListener(listener, access) : null;
+        return new XdsResource(complete.Name, complete.Bytes, complete.Children, complete.Version)
+        {
+            IsProtected = complete.IsProtected,
+            Access = access,
+            Alternative = withoutLogs,
+        };
+    }
+
     /// <summary>Reverses <see cref="WithGeneration"/>. Any other version has generation zero.</summary>
     public static (ulong Generation, string Hash) SplitVersion(string version) =>
         version.IndexOf('-', StringComparison.Ordinal) is > 0 and int dash
@@ -51,8 +73,14 @@ internal sealed class XdsResource(string name, ResourceBytes bytes, IReadOnlyLis
             ? (generation, version[(dash + 1)..]) : (0, version);
 
     /// <summary>Returns the same content with the version <c>GENERATION-HASH</c>.</summary>
-    public XdsResource WithGeneration(ulong generation) =>
-        new(name, bytes, children, $"{generation}-{version}") { IsProtected = IsProtected };
+    public XdsResource WithGeneration(ulong generation) => new(name, bytes, children, $"{generation}-{version}")
+    {
+        IsProtected = IsProtected,
+        Access = Access,
+        Alternative = Alternative?.WithGeneration(generation),
+    };
+
+    public XdsResource WithAlternative(XdsResource alternative) => new(name, bytes, children, version) { Alternative = alternative };
 
     /// <summary>Returns an equal resource that stores no copy of the certificates and keys that its sibling has too.</summary>
     public XdsResource WithSharedCertificates(XdsResource? sibling) =>

@@ -23,10 +23,10 @@ internal sealed record DynamicResourcesQuery(string ProxyId, EnvoyVersion Versio
         var access = InboundAccess.Load(snapshot, service);
         if (snapshot.Get(new LeafQuery(service)) is not { } leaf || access is null) return null;
         if (JwtProviders.AreLoading(snapshot, access.Intentions)) return null;
-        bool hasListener = DynamicUpdates.IsEnabledForInbound(proxy, access.Peers) && !UnsupportedSettings.Check(proxy).Inbound;
+        var listener = new PublicListener(proxy, leaf, access);
         return new DynamicResources(
             snapshot.Get(new RootsSecretQuery()), snapshot.Get(new LeafSecretQuery(service)),
-            hasListener ? new PublicListener(proxy, leaf, access).CreateDynamic(RouteName) : null);
+            listener.IsDynamic && !UnsupportedSettings.Check(proxy).Inbound ? listener.CreateDynamic(RouteName) : null);
     }
 }
 

@@ -29,7 +29,7 @@ internal sealed class InboundResources(ProxyLayoutBuilder layout, ProxyContext p
     {
         var listener = new PublicListener(proxy, leaf, access);
         JwksClusters.Add(layout, proxy, listener.Providers);
-        if (!DynamicUpdates.IsEnabledForInbound(proxy, access.Peers)) layout.AddListener(listener.CreateInline());
+        if (!listener.IsDynamic) layout.AddListener(listener.CreateInline());
     }
 
     /// <summary>Adds a listener for one path, without TLS or intentions.</summary>

@@ -21,22 +21,26 @@ internal sealed class PublicListener(ProxyContext proxy, IssuedCert leaf, Inboun
     /// <summary>The JWT providers whose tokens the listener verifies.</summary>
     public IReadOnlyList<JwtProviderConfigEntry> Providers => IsHttp ? _enforcer.Providers : [];
 
+    /// <summary>
+    /// Whether the listener loads its certificates and rules separately. With peers, it does not: if a peer's roots arrived before the
+    /// rules that name trust domains, its services would pass as the local ones. Nor with JWT providers: the rules would reach open
+    /// connections whose filter chain cannot verify the tokens.
+    /// </summary>
+    public bool IsDynamic => access.Peers.IsEmpty && DynamicUpdates.IsEnabled(proxy) && Providers.Count == 0;
+
     private bool IsHttp => AppProtocols.IsHttp(_protocol);
 
     private bool IsPermissive => proxy.Service.Proxy.MutualTlsMode == "permissive";
 
     /// <summary>Creates a listener that contains its certificates and rules.</summary>
-    public JsonObject CreateInline()
+    public XdsResource CreateInline()
     {
-        if (proxy.Config.Text(EscapeHatch.PublicListenerKey) is { Length: > 0 } json)
-        {
-            if (IsPermissive) WarnOfStrictMode($"the proxy has {EscapeHatch.PublicListenerKey}");
-            return EscapeHatch.PublicListener(json, TlsContexts.MeshDownstream(proxy, leaf, access.Peers, _protocol), _enforcer, IsHttp);
-        }
-
-        JsonObject chain = CreateChain(IsHttp ? ConnectionManagers.WithRoute(Name, _protocol, Name, Name, CreateRoute()) : null);
-        _enforcer.Protect(chain, IsHttp);
-        return CreateListener(chain);
+        JsonObject listener = proxy.Config.Text(EscapeHatch.PublicListenerKey) is { Length: > 0 } json
+            ? CreateCustomListener(json) : CreateListener(CreateInlineChain());
+        var chains = new Dictionary<string, ChainAccess> { [Name] = _enforcer.Describe(proxy.Roots, IsHttp) };
+        if (ListenerJson.GetFilterChains(listener).Any(static chain => chain["transport_socket"] is null))
+            chains["plaintext"] = ChainAccess.Unchecked;
+        return XdsResource.CreateListener(listener, new ListenerAccess(chains));
     }
 
     /// <summary>Creates a listener that loads its rules from a separate resource, and that resource.</summary>
@@ -59,6 +63,22 @@ internal sealed class PublicListener(ProxyContext proxy, IssuedCert leaf, Inboun
             XdsResource.Create(type, IsHttp ? CreateRoutes(routeName, rules) : RbacFilters.CreateExtensionConfig(rules));
     }
 
+    private JsonObject CreateCustomListener(string json)
+    {
+        if (IsPermissive) WarnOfStrictMode($"the proxy has {EscapeHatch.PublicListenerKey}");
+        return EscapeHatch.PublicListener(json, CreateSocket(), _enforcer, IsHttp);
+    }
+
+    private JsonObject CreateInlineChain()
+    {
+        JsonObject chain = CreateChain(IsHttp ? ConnectionManagers.WithRoute(Name, _protocol, Name, Name, CreateRoute()) : null);
+        _enforcer.Protect(chain, IsHttp);
+        return chain;
+    }
+
+    private JsonObject CreateSocket() => IsDynamic
+        ? TlsContexts.DynamicDownstream(proxy, _protocol) : TlsContexts.MeshDownstream(proxy, leaf, access.Peers, _protocol);
+
     /// <param name="manager">Null for TCP.</param>
     private JsonObject CreateChain(JsonObject? manager)
     {
@@ -66,7 +86,7 @@ internal sealed class PublicListener(ProxyContext proxy, IssuedCert leaf, Inboun
             CreateConnectionLimit(),
             manager?.WithTracing(proxy).WithClientCertificate(proxy, _protocol, access.Peers)
                 ?? Listeners.TcpProxy(Name, InboundResources.LocalCluster));
-        chain["transport_socket"] = TlsContexts.MeshDownstream(proxy, leaf, access.Peers, _protocol);
+        chain["transport_socket"] = CreateSocket();
         return chain;
     }
 

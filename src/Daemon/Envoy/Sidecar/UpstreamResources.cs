@@ -51,11 +51,13 @@ internal sealed class UpstreamResources(ProxyContext proxy, IssuedCert leaf, Ups
     {
         new ChainClusters(_layout, proxy, leaf, chain, _config).AddAll();
         string prefix = chain.GetStatPrefix();
-        if (!AppProtocols.IsHttp(chain.Protocol) || chain.IsDefault()) return CreateFilter(prefix, chain.Protocol, chain.GetClusterName());
+        if (!AppProtocols.IsHttp(chain.Protocol)) return Listeners.TcpProxy(prefix, chain.GetClusterName());
 
+        // Even a single route arrives by RDS. Open connections would keep an inline one after a redirect has removed its cluster.
         JsonObject host = Routes.VirtualHost(upstream.Id, new ChainRoutes(chain, proxy.Version).CreateAll());
         _layout.AddRoutes(Routes.Configuration(proxy, upstream.Id, host));
-        return ConnectionManagers.WithRds(proxy, prefix, chain.Protocol, upstream.Id).WithTracing(proxy);
+        JsonObject manager = ConnectionManagers.WithRds(proxy, prefix, chain.Protocol, upstream.Id).WithTracing(proxy);
+        return chain.GetNode(chain.StartNode).Routes is null ? manager : manager.WithNormalization(proxy);
     }
 
     /// <summary>The peer determines the protocol, because its gateway terminates HTTP and passes TCP through.</summary>

@@ -24,4 +24,8 @@ internal interface IMeshSnapshot
 /// <param name="IntentionsAllowByDefault">Whether a connection that matches no intention is allowed.</param>
 internal sealed record MeshAgent(
     string Datacenter, string Domain, string AltDomain, string AdvertiseAddress, bool ConnectEnabled, bool IntentionsAllowByDefault,
-    bool SupportsIPv6);
+    bool SupportsIPv6)
+{
+    /// <summary>The default of a sidecar's <c>envoy_dynamic_updates</c>.</summary>
+    public bool UsesDynamicUpdates { get; init; }
+}

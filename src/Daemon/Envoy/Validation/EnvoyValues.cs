@@ -14,9 +14,6 @@ internal static class EnvoyValues
 {
     private const int HeaderBytesMax = 16 * 1024;
 
-    /// <summary>The length of <c>REQ</c>. Shorter names, as in <c>%C3%A9</c>, are percent-encoded text.</summary>
-    private const int CommandLengthMin = 3;
-
     public static IEnumerable<string> FindProblems(IEnumerable<IntentionPermission>? permissions) =>
         (permissions ?? []).SelectMany(static permission =>
             CheckMatch(permission.Http?.PathRegex ?? "", permission.Http?.Header).Concat(JwtValues.FindProblems(permission.Jwt)));
@@ -52,46 +49,8 @@ internal static class EnvoyValues
             ? $"the value of the header {GoText.Quote(name)} has a line break or a null character, or exceeds {HeaderBytesMax} bytes"
             : null);
 
-    /// <summary>Returns whether each percent sign of a value is doubled, or belongs to a command such as <c>%REQ(x):9%</c>.</summary>
-    /// <param name="commands">Receives the names of the commands.</param>
-    public static bool IsValidFormat(ReadOnlySpan<char> value, List<string>? commands = null)
-    {
-        while (value.IndexOf('%') is >= 0 and int start)
-        {
-            value = value[(start + 1)..];
-            int end = value.StartsWith('%') ? 0 : MeasureCommand(value);
-            if (!value[end..].StartsWith('%')) return false;
-            if (end > 0) commands?.Add(value[..value.IndexOfAny('(', ':', '%')].ToString());
-            value = value[(end + 1)..];
-        }
-
-        return true;
-    }
-
-    /// <returns>The length of the name, the arguments and the length limit of the command that starts the text; zero without one.</returns>
-    private static int MeasureCommand(ReadOnlySpan<char> text)
-    {
-        int end = 0;
-        while (end < text.Length && text[end] is (>= 'A' and <= 'Z') or (>= '0' and <= '9') or '_') end++;
-        if (end < CommandLengthMin || !char.IsAsciiLetter(text[0])) return 0;
-        if (!text[end..].StartsWith('(')) return SkipLengthLimit(text, end);
-
-        // Arguments may contain parentheses and percent signs.
-        while (text[end..].IndexOf(')') is >= 0 and int close)
-        {
-            end = SkipLengthLimit(text, end + close + 1);
-            if (text[end..].StartsWith('%')) return end;
-        }
-
-        return 0;
-    }
-
-    private static int SkipLengthLimit(ReadOnlySpan<char> text, int position) =>
-        text[position..].StartsWith(':') && text[(position + 1)..].IndexOfAnyExceptInRange('0', '9') is > 0 and int digits
-            ? position + 1 + digits : position;
-
-    private static string? CheckFormat(string name, string value) => IsValidFormat(value)
-        ? null : $"the value {GoText.Quote(value)} of the header {GoText.Quote(name)} has a lone percent sign; write it as %%";
+    private static string? CheckFormat(string name, string value) => FormatStrings.FindProblems(value).FirstOrDefault() is { } problem
+        ? $"the value {GoText.Quote(value)} of the header {GoText.Quote(name)} {problem}" : null;
 
     private static IEnumerable<string> CheckMatch(string pathRegex, IEnumerable<HttpHeaderMatch>? headers) => (headers ?? [])
         .Select(static header => CheckHeaderName(header.Name) ?? CheckRegex(header.Regex)).Prepend(CheckRegex(pathRegex)).OfType<string>();

@@ -1,3 +1,5 @@
+using System.Buffers.Text;
+using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using Consul.Fast.Net.GoCompat;
@@ -27,7 +29,7 @@ internal static class JwtValues
         { Remote: { } remote } => IsHttpUrl(remote.Uri) ? null : "JSONWebKeySet.Remote.URI is not an http or https URL",
         { Local.Filename.Length: > 0 } => null,
         { Local: { } local } when HasKey(local) => null,
-        _ => "JSONWebKeySet.Local.JWKS is not a JSON Web Key Set with an RSA, EC, OKP or oct key",
+        _ => "JSONWebKeySet.Local.JWKS is not a JSON Web Key Set with a valid RSA, EC, OKP or oct key",
     };
 
     private static bool IsHttpUrl(string text) => !text.AsSpan().ContainsAnyExceptInRange('!', '~')
@@ -51,7 +53,7 @@ internal static class JwtValues
         return key.ValueKind == JsonValueKind.Object && Read("kty") switch
         {
             "RSA" => Read("n").Length > 0 && Read("e").Length > 0,
-            "EC" => Read("x").Length > 0 && Read("y").Length > 0,
+            "EC" => IsPoint(Read("crv"), Read("x"), Read("y")),
             "OKP" => Read("crv") == "Ed25519" && Read("x").Length > 0,
             "oct" => Read("k").Length > 0,
             _ => false,
@@ -59,5 +61,33 @@ internal static class JwtValues
 
         string Read(string name) =>
             key.TryGetProperty(name, out JsonElement value) && value.ValueKind == JsonValueKind.String ? value.GetString()! : "";
+    }
+
+    /// <summary>Returns whether the coordinates are those of a point on a curve that Envoy supports.</summary>
+    private static bool IsPoint(string curveName, string x, string y)
+    {
+        (ECCurve curve, int size) = curveName switch
+        {
+            "" or "P-256" => (ECCurve.NamedCurves.nistP256, 32),
+            "P-384" => (ECCurve.NamedCurves.nistP384, 48),
+            "P-521" => (ECCurve.NamedCurves.nistP521, 66),
+            _ => default,
+        };
+        if (size == 0 || Decode(x) is not { } left || Decode(y) is not { } right) return false;
+        try
+        {
+            ECDsa.Create(new ECParameters { Curve = curve, Q = new ECPoint { X = left, Y = right } }).Dispose();
+            return true;
+        }
+        // Windows reports a point that is not on the curve as unsupported.
+        catch (Exception ex) when (ex is CryptographicException or PlatformNotSupportedException)
+        {
+            return false;
+        }
+
+        // Envoy reads a coordinate as a number, whatever its length.
+        byte[]? Decode(string text) =>
+            Base64Url.IsValid(text) && Base64Url.DecodeFromChars(text).AsSpan().TrimStart((byte)0) is var digits && digits.Length <= size
+                ? [.. new byte[size - digits.Length], .. digits] : null;
     }
 }

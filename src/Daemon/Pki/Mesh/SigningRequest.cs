@@ -40,19 +40,27 @@ internal sealed record SigningRequest(PublicKey Key, X500DistinguishedName Subje
     };
 
     /// <summary>Creates a CSR for a service or an agent.</summary>
+    /// <remarks>That of a service has no common name, which Vault turns into a DNS name unless the server asks it not to.</remarks>
     /// <exception cref="CertificateException">A name cannot be encoded in a certificate.</exception>
     public static string Create(
         SpiffeId id, SigningKey key, IReadOnlyList<string>? dnsNames = null, IReadOnlyList<IPAddress>? addresses = null) =>
-        Create(CommonNames.Read(id)!, new SubjectNames(dnsNames ?? [], addresses ?? [], [id.ToString()]), key, isCa: false);
+        Create(
+            id is SpiffeService ? null : CommonNames.Read(id), new SubjectNames(dnsNames ?? [], addresses ?? [], [id.ToString()]), key,
+            isCa: false);
 
     /// <summary>Creates a CSR for a datacenter's intermediate CA.</summary>
     public static string CreateForCa(string commonName, SpiffeSigning id, SigningKey key) =>
         Create(commonName, new SubjectNames([], [], [id.ToString()]), key, isCa: true);
 
-    private static string Create(string commonName, SubjectNames names, SigningKey key, bool isCa)
+    private static string Create(string? commonName, SubjectNames names, SigningKey key, bool isCa)
     {
-        var request = new CertificateRequest(MeshCa.GetName(commonName), key.PublicKey, HashAlgorithmName.SHA256);
-        request.CertificateExtensions.Add(names.ToExtension());
+        X500DistinguishedName subject = commonName is null ? new X500DistinguishedNameBuilder().Build() : MeshCa.GetName(commonName);
+        var request = new CertificateRequest(subject, key.PublicKey, HashAlgorithmName.SHA256);
+        X509Extension extension = names.ToExtension();
+
+        // RFC 5280 requires this if the subject is empty.
+        extension.Critical = commonName is null;
+        request.CertificateExtensions.Add(extension);
         if (isCa) request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, critical: true));
         return request.CreateSigningRequestPem(key.Generator) + "\n";
     }

@@ -15,6 +15,10 @@ internal interface IPeeringStreams
     /// </summary>
     ValueTask<IDisposable> LockRecordsAsync();
 
+    /// <summary>Makes the local mesh gateways forward to the peer of a new dialer, until the result is disposed.</summary>
+    /// <returns>Null if this cluster does not peer through gateways.</returns>
+    ValueTask<RpcResult<IAsyncDisposable?>> OpenGatewayRouteAsync(ClusterPeering dialer);
+
     /// <summary>Trades a token's secret for a stream secret, trying each of the peer's addresses.</summary>
     /// <param name="dialer">The peering that the token describes, which need not be stored.</param>
     /// <returns>The secret, or an error that contains <c>PeeringMethods.TokenSpent</c> or <c>PeeringMethods.Unreachable</c>.</returns>

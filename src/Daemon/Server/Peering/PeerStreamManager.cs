@@ -39,6 +39,10 @@ internal sealed class PeerStreamManager(PeerContext context) : ILeaderRoutine, I
     public ValueTask<IDisposable> LockRecordsAsync() => context.LockRecordsAsync();
 
     /// <inheritdoc/>
+    public ValueTask<RpcResult<IAsyncDisposable?>> OpenGatewayRouteAsync(ClusterPeering dialer) =>
+        ProvisionalPeering.CreateAsync(context, dialer);
+
+    /// <inheritdoc/>
     public ValueTask<RpcResult<string>> ExchangeSecretAsync(ClusterPeering dialer, string establishmentSecret) => Term is { } term
         ? _exchanger.ExchangeAsync(dialer, establishmentSecret, term.Leadership) : new(RpcResult<string>.Fail(RpcErrors.NoLeader));
 

@@ -41,7 +41,12 @@ internal sealed class PeeringMonitor(IServerContext server, LeaderGate gate, IPe
         if (state.PeeringCount == 0) return [];
         var leaderSince = new DateTimeOffset(Volatile.Read(ref _leaderSinceTicks), TimeSpan.Zero);
         var rules = new PeeringHealthRules(server.Config.Connect.PeeringEnabled, leaderSince, server.Time.GetUtcNow());
-        return [.. state.Peerings(watches: null).Value.Select(peering => rules.Evaluate(state, peering, streams.Find(peering.Id)))];
+        return
+        [
+            .. from peering in state.Peerings(watches: null).Value
+               where !peering.IsProvisional
+               select rules.Evaluate(state, peering, streams.Find(peering.Id)),
+        ];
     }
 
     /// <summary>The gauges of a peering become NaN when it is deleted, and when this server loses leadership.</summary>

@@ -17,6 +17,13 @@ internal sealed class PeeringWorker(PeerContext context, string id, PeeringLink 
     /// <summary>Runs until the record has been removed or leadership is lost.</summary>
     public async Task RunAsync(CancellationToken leadership)
     {
+        if (context.State.PeeringById(id, watches: null).Value is not { } first) return;
+        if (first.IsProvisional)
+        {
+            await ExpireAsync(leadership);
+            return;
+        }
+
         // Imported mesh services have virtual IPs. Enabling them tags local proxies too, so no message of the peer may cause it.
         if (context.Server.Config.Connect.Enabled) await context.VirtualIps.EnableOrWarnAsync();
         var watches = new WatchSet();
@@ -51,6 +58,33 @@ internal sealed class PeeringWorker(PeerContext context, string id, PeeringLink 
         await closed;
     }
 
+    /// <summary>Removes a provisional record when its request has ended, or must have.</summary>
+    private async Task ExpireAsync(CancellationToken leadership)
+    {
+        TimeSpan end = context.Now + ProvisionalPeering.Lifetime;
+        var watches = new WatchSet();
+        while (!leadership.IsCancellationRequested)
+        {
+            ClusterState state = context.State;
+            watches.Clear();
+            if (state.PeeringById(id, watches).Value is not { } record) return;
+            TimeSpan left = end - context.Now;
+            if (!record.IsActive)
+            {
+                await RemoveAsync(leadership);
+            }
+            else if (left > TimeSpan.Zero)
+            {
+                await context.Server.Store.Watches.WaitAsync(watches, state.Version, left, leadership);
+            }
+            else
+            {
+                end = context.Now + s_removalBackoff;
+                await new ProvisionalPeering(context, record).DisposeAsync();
+            }
+        }
+    }
+
     /// <summary>Waits for the stream to end. A terminated peering that has got a new token in the meantime keeps its imports.</summary>
     private async Task RemoveAsync(CancellationToken leadership)
     {
@@ -76,7 +110,7 @@ internal sealed class PeeringWorker(PeerContext context, string id, PeeringLink 
 
         if (peering.State != PeeringState.Deleting) return null;
         string? error = await context.ApplyAsync(new PeeringDeleteRequest(peering.Name));
-        if (error is null) PeerStreamLog.Deleted(context.Logger, peering.Name);
+        if (error is null && !peering.IsProvisional) PeerStreamLog.Deleted(context.Logger, peering.Name);
         return error;
     }
 }

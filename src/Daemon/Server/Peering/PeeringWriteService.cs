@@ -78,6 +78,9 @@ internal sealed class PeeringWriteService(IServerContext server, LeaderGate gate
         PeeringToken token = decoded.Value;
         RpcResult<ClusterPeering> planned = CreateDialer(request, token);
         if (planned.Error is { } conflict) return Fail(conflict);
+        RpcResult<IAsyncDisposable?> opened = await streams.OpenGatewayRouteAsync(planned.Value);
+        if (opened.Error is { } unrouted) return Fail(unrouted);
+        await using IAsyncDisposable? route = opened.Value;
         RpcResult<string> secret = await streams.ExchangeSecretAsync(planned.Value, token.EstablishmentSecret);
         if (secret.Error is { } denied) return Fail(denied);
 

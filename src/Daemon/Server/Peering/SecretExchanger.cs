@@ -27,22 +27,30 @@ internal sealed class SecretExchanger(PeerContext context)
     /// <inheritdoc cref="IPeeringStreams.ExchangeSecretAsync"/>
     public async ValueTask<RpcResult<string>> ExchangeAsync(ClusterPeering dialer, string establishmentSecret, CancellationToken leadership)
     {
-        string[] addresses = [.. PeerRoutes.FindLocalGateways(context.State), .. dialer.DialedAddresses];
+        IReadOnlyList<string> gateways = PeerRoutes.FindLocalGateways(context.State);
         byte[] request = GrpcFrame.Encode(new ProtobufWriter(), (dialer.PeerId, establishmentSecret), ProtobufParts.WriteTwoTexts);
         using var timeout = new TimeoutSource(s_timeout, context.Time, leadership);
-        TimeSpan retryEnd = context.Now + s_retryTime;
         var errors = new List<string>();
-        do
-        {
-            string address = addresses[errors.Count % addresses.Length];
-            (string? secret, GrpcStatus status) = await CallAsync(dialer, address, request, timeout.Token);
-            if (secret is not null) return RpcResult<string>.Ok(secret);
-            if (status.Code == GrpcCode.PermissionDenied) return RpcResult<string>.Fail(PeeringMethods.TokenSpent + status.Message);
-            errors.Add($"{PeeringMethods.Unreachable}{GoText.Quote(address)}: {status}");
-        }
-        while (await context.Time.SleepAsync(s_interval, timeout.Token) && (errors.Count < addresses.Length || context.Now < retryEnd));
 
-        return RpcResult<string>.Fail(ErrorList.Format([.. errors.Distinct()]));
+        // The gateways need a moment to learn the route. A direct connection in that time would let the stream bypass them too.
+        return (gateways.Count > 0 ? await TryAsync(gateways) : null) ?? await TryAsync([.. dialer.DialedAddresses, .. gateways])
+            ?? RpcResult<string>.Fail(ErrorList.Format([.. errors.Distinct()]));
+
+        async ValueTask<RpcResult<string>?> TryAsync(IReadOnlyList<string> addresses)
+        {
+            TimeSpan retryEnd = context.Now + s_retryTime;
+            int attempts = 0;
+            do
+            {
+                string address = addresses[attempts++ % addresses.Count];
+                (string? secret, GrpcStatus status) = await CallAsync(dialer, address, request, timeout.Token);
+                if (secret is not null) return RpcResult<string>.Ok(secret);
+                if (status.Code == GrpcCode.PermissionDenied) return RpcResult<string>.Fail(PeeringMethods.TokenSpent + status.Message);
+                errors.Add($"{PeeringMethods.Unreachable}{GoText.Quote(address)}: {status}");
+            }
+            while (await context.Time.SleepAsync(s_interval, timeout.Token) && (attempts < addresses.Count || context.Now < retryEnd));
+            return null;
+        }
     }
 
     private static string? ReadSecret(byte[] reply)

@@ -21,7 +21,9 @@ internal sealed class DeltaSession(AdsStream stream, Func<AdsStream, AdsNode, IP
     /// <summary>How much a client may send before its token is checked. It suffices for the node ID, which the log should name.</summary>
     private const int UncheckedBytesMax = 64 * 1024;
 
-    private readonly DeltaCore _core = new();
+    private static readonly TimeSpan s_retryInterval = TimeSpan.FromSeconds(20);
+
+    private readonly DeltaCore _core = new(stream.Warn);
     private readonly long _start = time.GetTimestamp();
     private IProxyOrigin? _origin;
     private MeshWatch<ResolvedToken>? _permissions;
@@ -30,6 +32,8 @@ internal sealed class DeltaSession(AdsStream stream, Func<AdsStream, AdsNode, IP
     private ServedProxy? _latest;
     private ServedProxy? _served;
     private RejectionGauge? _rejections;
+    private ITimer? _retryTimer;
+    private volatile bool _isRetryDue;
 
     // What the previous periodic check has seen.
     private int _intervals;
@@ -50,6 +54,7 @@ internal sealed class DeltaSession(AdsStream stream, Func<AdsStream, AdsNode, IP
         _registration?.Dispose();
         _permissions?.Dispose();
         _rejections?.Dispose();
+        _retryTimer?.Dispose();
     }
 
     private static EnvoyVersion GetVersion(AdsNode node) => node.Envoy switch
@@ -85,6 +90,7 @@ internal sealed class DeltaSession(AdsStream stream, Func<AdsStream, AdsNode, IP
             ResolvedToken caller = await stream.AuthorizeAsync(stream.HeaderToken);
             if (!caller.Authorizer.MayWriteAny(AccessResource.Service)) throw PermissionDenied();
             if (stream.Node is not { } node || !Refresh(node, caller, proxy)) continue;
+            RetryRejected();
             while (_core.Next() is { } response) await stream.WriteAsync(response);
             _rejections ??= new RejectionGauge(stream.Metrics, time, node.Id);
             _rejections.Set(_core.RejectedCount + (_proxy?.Value?.Error is null ? 0 : 1));
@@ -147,6 +153,27 @@ internal sealed class DeltaSession(AdsStream stream, Func<AdsStream, AdsNode, IP
 
         stream.Warn($"keeping the last resources, because the configuration is invalid: {invalid.Error}");
         return _served;
+    }
+
+    /// <summary>Retries at an interval. A proxy that rejects nothing has no timer.</summary>
+    private void RetryRejected()
+    {
+        if (_isRetryDue)
+        {
+            _retryTimer!.Dispose();
+            (_retryTimer, _isRetryDue) = (null, false);
+            _core.RetryRejected();
+        }
+
+        if (_retryTimer is not null || _core.RejectedCount == 0) return;
+        _retryTimer = time.CreateTimer(
+            static session => ((DeltaSession)session!).OnRetryTimer(), this, s_retryInterval, Timeout.InfiniteTimeSpan);
+    }
+
+    private void OnRetryTimer()
+    {
+        _isRetryDue = true;
+        stream.Wake();
     }
 
     private void WarnIfStalled()

@@ -11,6 +11,9 @@ public sealed record ClusterPeering
 
     public const string FeatureName = "cluster peerings";
 
+    /// <summary>Starts the name of a provisional record. No peering can have such a name, and it sorts before theirs.</summary>
+    public const string ProvisionalPrefix = ".provisional-";
+
     public static readonly StateFeature Feature = new(Level, FeatureName);
 
     /// <summary>The local ID of the peering, a UUID.</summary>
@@ -61,6 +64,9 @@ public sealed record ClusterPeering
 
     /// <summary>Whether the peering is neither being deleted nor terminated. Says nothing about its stream.</summary>
     public bool IsActive => State is not (PeeringState.Deleting or PeeringState.Terminated);
+
+    /// <summary>Whether the record only tells mesh gateways where to forward the exchange of a peering's secret.</summary>
+    public bool IsProvisional => Name.StartsWith(ProvisionalPrefix, StringComparison.Ordinal);
 
     /// <summary>Returns the record that starts the deletion of this peering.</summary>
     public ClusterPeering MarkDeleted(GoTime time) => new()

@@ -46,7 +46,7 @@ public sealed partial class ClusterState
 
     /// <summary>
     /// Returns the trust bundles of the peers that can reach a service, ordered by peer name. These are its <see cref="ConsumersOf"/>, and
-    /// those of every HTTP service that routes to it, because its sidecars must enforce their intentions too.
+    /// those of every service that routes to it, because its sidecars must enforce their intentions too.
     /// </summary>
     public QueryResult<IReadOnlyList<PeeringTrustBundle>> TrustBundlesOfConsumers(string service, WatchSet? watches)
     {
@@ -56,16 +56,15 @@ public sealed partial class ClusterState
         foreach (string source in ConfigEntryGraph.ChainKinds.SelectMany(entries.GetByKind).Select(static entry => entry.Name).Distinct())
         {
             IReadOnlyList<string> consumers = ConsumersOf(source, watches).Value;
-            if (!peers.IsSupersetOf(consumers) && RoutesRequestsTo(source, service, watches)) peers.UnionWith(consumers);
+            if (!peers.IsSupersetOf(consumers) && RoutesTo(source, service, watches)) peers.UnionWith(consumers);
         }
 
         return new(Math.Max(index, TrustIndex), [.. peers.Select(peer => TrustBundle(peer, watches).Value).OfType<PeeringTrustBundle>()]);
     }
 
     /// <summary>Failover targets do not count, because a mesh gateway does not fail over for a peer.</summary>
-    private bool RoutesRequestsTo(string source, string service, WatchSet? watches) =>
+    private bool RoutesTo(string source, string service, WatchSet? watches) =>
         DiscoveryChain(new DiscoveryChainQuery(source, Datacenter: "", UsedIn: "", TrustDomain: ""), watches).Value.Chain is { } chain
-        && Protocols.IsHttpLike(chain.Protocol)
         && chain.Targets.Any(target => target.Value.Service == service && target.Value.Peer.Length == 0
             && chain.Nodes.Any(node => node.Value.Resolver?.Target == target.Key));
 

@@ -70,6 +70,7 @@ public sealed class InitCommandTests : IDisposable
         AgentConfig replica = Load(Path.Combine(Root, "hosts/r"));
         Assert.True(replica.Server is { Enabled: true, ReadReplica: true, Bootstrap: false, BootstrapExpect: 0 });
         Assert.Equal("", replica.Acl.Tokens.Master);
+        Assert.All(["s", "r", "c"], host => Assert.True(Load(Path.Combine(Root, "hosts", host)).Connect.UsesDynamicUpdates));
         Assert.Equal(["127.0.0.1"], Load(Path.Combine(Root, "hosts/c")).Join.RetryLan);
         Assert.All(["s", "r", "c"], host => Assert.Equal(
             Path.Combine(Root, "hosts", host, "data/audit.json"), Load(Path.Combine(Root, "hosts", host)).Audit!.File.File));
@@ -99,6 +100,7 @@ public sealed class InitCommandTests : IDisposable
         Assert.All([.. servers, client], config => Assert.Equal(key, config.Gossip.EncryptKey));
         Assert.Equal((token, at[4]), (servers[0].Acl.Tokens.Agent, servers[0].Addresses.SerfLanAdvertise.Address));
         Assert.Equal(["hosts/s2/agent.hcl"], FindFiles("log_level"));
+        Assert.False(servers[2].Connect.UsesDynamicUpdates);
         Assert.Equal([$"{at[4]}", $"{at[2]}", $"{at[5]}"], client.Join.RetryLan);
         Assert.Equal(["removed/s1/agent.hcl"], FindFiles($"\"{at[0]}\""));
         Assert.Contains($"https://{at[4]}:8501", File.ReadAllText(Path.Combine(Root, "admin/env.sh")), StringComparison.Ordinal);

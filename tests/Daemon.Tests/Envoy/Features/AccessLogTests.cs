@@ -60,6 +60,10 @@ public sealed class AccessLogTests : FeatureFixture
     [Theory]
     [InlineData("%NOPE%", "", "%NOPE% is not a known command operator")]
     [InlineData("%DURATION% %UPSTREAM_HOTS(x):3%", "", "%UPSTREAM_HOTS% is not")]
+    [InlineData("%REQ%", "", "%REQ% needs an argument")]
+    [InlineData("%DYNAMIC_METADATA()%", "", "%DYNAMIC_METADATA% needs an argument")]
+    [InlineData("%DURATION:5%", "", "%DURATION% takes neither")]
+    [InlineData("%RESPONSE_CODE(x)%", "", "%RESPONSE_CODE% takes neither")]
     [InlineData("100%", "", "lone percent sign")]
     [InlineData("", """{"a":[{"b":"%NOPE%"}]}""", "%NOPE% is not")]
     [InlineData("", "[]", "not an object")]
@@ -81,6 +85,6 @@ public sealed class AccessLogTests : FeatureFixture
     {
         JsonArray loggers = AccessLogs.CreateAdminLoggers(new() { Enabled = true }, Assert.Fail);
         Assert.Empty(AccessLogFormats.FindProblems(new() { JsonFormat = $"{At(loggers, "0.typed_config.log_format.json_format")}" }));
-        Assert.Empty(AccessLogFormats.FindProblems(new() { TextFormat = "%START_TIME(%s.%3f)% %REQ(a?b):9% %DURATION:2% 100%%" }));
+        Assert.Empty(AccessLogFormats.FindProblems(new() { TextFormat = "%START_TIME(%s.%3f)% %REQ(a?b):9% %DURATION% %DYNAMIC_METADATA(a:b)% 100%%" }));
     }
 }

@@ -1,3 +1,6 @@
+using System.Buffers.Text;
+using System.Security.Cryptography;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Consul.Fast.Daemon.Envoy.Resources;
 using Consul.Fast.Daemon.Envoy.Snapshot;
@@ -96,16 +99,34 @@ public sealed class JwtTests : FeatureFixture
     }
 
     [Fact]
-    public void Dynamic_updates_keep_the_filter_in_the_listener_and_the_claims_in_the_rules()
+    public void Requirement_arrives_together_with_its_filter_despite_dynamic_updates()
     {
         Configure("""{"protocol":"grpc","envoy_dynamic_updates":true}""");
+        Assert.NotNull(Generate()!.Dynamic.Intentions);
         Write(""" "Issuer":"i","JSONWebKeySet":{"Remote":{"URI":"http://idp.test/k"}} """);
-        DynamicIntentions intentions = Generate()!.Dynamic.Intentions!;
+        Assert.Null(Generate()!.Dynamic.Intentions);
+        JsonNode filters = At(Listener("public"), $"{Manager}.http_filters")!;
         Assert.Equal(
-            ["grpc_stats", "grpc_http1_bridge", "jwt_authn", "rbac", "router"],
-            Each(At(JsonNode.Parse(intentions.Listener), $"{Manager}.http_filters"), "name").Select(static name => name.Split('.')[^1]));
-        Assert.Contains("jwt_payload_idp", ProtoDecoder.Decode(intentions.Type.Message, intentions.Rules.Resource.Encoded).ToJsonString());
+            ["grpc_stats", "grpc_http1_bridge", "jwt_authn", "rbac", "router"], Each(filters, "name").Select(static name => name.Split('.')[^1]));
+        Assert.Contains("jwt_payload_idp", filters[3]!.ToJsonString());
         Assert.Contains("jwks_cluster_idp", Names(ResourceType.Cluster));
+    }
+
+    [Theory]
+    [InlineData("P-256", "nistP256", false, true)]
+    [InlineData("P-521", "nistP521", false, true)]
+    [InlineData("P-256", "nistP256", true, false)]
+    [InlineData("P-256", "nistP384", false, false)]
+    [InlineData("secp256k1", "nistP256", false, false)]
+    public void EC_key_must_be_a_point_on_a_supported_curve(string name, string curve, bool swapsCoordinates, bool isValid)
+    {
+        using var key = ECDsa.Create(ECCurve.CreateFromFriendlyName(curve));
+        ECPoint point = key.ExportParameters(includePrivateParameters: false).Q;
+        (byte[]? x, byte[]? y) = swapsCoordinates ? (point.Y, point.X) : (point.X, point.Y);
+        byte[] keys = JsonSerializer.SerializeToUtf8Bytes(
+            new { keys = new[] { new { kty = "EC", crv = name, x = Base64Url.EncodeToString(x), y = Base64Url.EncodeToString(y) } } });
+        Write($$""" "Issuer":"i","JSONWebKeySet":{"Local":{"JWKS":"{{Convert.ToBase64String(keys)}}"} } """);
+        Assert.Equal(isValid, EnvoyEntryRules.Check(Snapshot.Get(s_query)![0], stored: null) is null);
     }
 
     [Fact]

@@ -33,6 +33,8 @@ internal static partial class RecordedFeatures
                 JsonObject resource = recorded!["resource"]!.AsObject();
                 ApplyDifferences(resource);
                 yield return (type, (string)recorded["name"]!, RecordedResources.Upgrade(type.Message, resource, version));
+                foreach (JsonObject routes in RecordedResources.ExtractRoutes(resource, version))
+                    yield return (ResourceType.Route, (string)routes["name"]!, routes);
             }
         }
     }

@@ -59,6 +59,21 @@ public sealed class PeerIntentionTests : IDisposable
         },
         rounds: 30);
 
+    [Theory]
+    [InlineData("a", ";DNS=*.ingress.consul.;DNS=*.ingress.dc2.consul.", "", true)]
+    [InlineData("a", "", "CN=a,O=b", true)]
+    [InlineData("b", ";DNS={0}", "", false)]
+    [InlineData("b", ";DNS=x;URI={0}", "", false)]
+    [InlineData("b", ";DNS=x\";URI={0}", "", false)]
+    [InlineData("b", "", "CN=x\\\";URI={0},", false)]
+    public void Only_the_first_URI_identifies_a_service_within_its_peer(string service, string names, string subject, bool isAllowed)
+    {
+        string allowed = Identify("east", "a");
+        var scenario = new Scenario([Scenario.CreateIntention("plain", "a", "allow")], s_peers, false, IsHttp: true, EnvoyVersion.Latest);
+        string element = (Describe(Identify("east", service), subject) + names).Replace("{0}", allowed);
+        Assert.Equal(isAllowed, ConnectViaGateway(element).IsAllowedBy(Translate(scenario).Rules));
+    }
+
     [Fact]
     public void Loss_of_access_is_detected_when_intentions_or_peers_change() => Gen.Int.Holds(
         seed =>
@@ -110,6 +125,8 @@ public sealed class PeerIntentionTests : IDisposable
                 yield return Connect(first, Describe(first), victim);
                 yield return Connect(first, $"{Describe(victim)},{Describe(first)}", Gateway);
                 yield return ConnectViaGateway($"{Describe(first)};URI={victim}");
+                yield return ConnectViaGateway($"{Describe(first)};DNS=x;URI={victim}");
+                yield return ConnectViaGateway($"{Describe(first)};DNS={victim}");
                 yield return ConnectViaGateway(Describe(first, subject: $"CN=x;URI={victim},"));
             }
         }

@@ -85,6 +85,13 @@ internal static partial class RecordedPeering
         // A trust domain is a literal in a regular expression.
         if (json["regex"] is JsonValue pattern) json["regex"] = ((string)pattern!).Replace(".consul/", @"\.consul/");
 
+        // The URI is the first in the header, and DNS names may follow it.
+        if (json["regex"] is JsonValue header)
+        {
+            json["regex"] = ((string)header!).Replace("^[^,]+;URI=", """^[^;,]+(?:;(?:By|Hash)=[^;,]*|;\w+="(?:[^"\\]|\\.)*")*;URI=""")
+                .Replace("(?:,.*)?$", "(?:;DNS=[^;,]*)*(?:,.*)?$");
+        }
+
         // The servers that a gateway forwards the stream to have a health status and a weight, like all other endpoints.
         if (json.ContainsKey("cluster_name") && $"{json["cluster_name"]}".Contains(".peering.", StringComparison.Ordinal))
         {

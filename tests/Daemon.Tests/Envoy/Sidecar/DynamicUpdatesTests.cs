@@ -19,7 +19,7 @@ public sealed partial class DynamicUpdatesTests : SidecarFixture
     private static readonly ResourceType Listeners = ResourceType.Listener, Filters = ResourceType.ExtensionConfig;
 
     private readonly List<DeltaResponse> _responses = [];
-    private DeltaCore _core = new();
+    private DeltaCore _core = new(Assert.Fail);
 
     public DynamicUpdatesTests()
     {
@@ -38,7 +38,7 @@ public sealed partial class DynamicUpdatesTests : SidecarFixture
         Configure($$"""{ {{Enabled}}, "protocol":"{{protocol}}", "bind_address":"{{address}}", "bind_port":{{port}} }""");
         if (service == "web") AddUpstream(new ProxyUpstream { DestinationName = "db", LocalBindPort = 9191 });
         Snapshot.SetInstances("db", FakeSnapshot.Instance("127.0.0.22", 21001));
-        Queue<Action> events = new([() => Allow(source), () => Allow(source, "other"), RotateCA, () => _core = new(), () => Allow(source)]);
+        Queue<Action> events = new([() => Allow(source), () => Allow(source, "other"), RotateCA, () => _core = new(Assert.Fail), () => Allow(source)]);
 
         string text = File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Vectors", "mesh", "xds-secrets.json"));
         Dictionary<string, string> ours = [];
@@ -77,6 +77,20 @@ public sealed partial class DynamicUpdatesTests : SidecarFixture
         Assert.Equal(DynamicResources.None, Generate()!.Dynamic);
         Assert.NotNull(At(Listener("public"), $"filter_chains.0.{Tls}.validation_context.trusted_ca"));
         if (warning is not null) AssertWarns(warning);
+    }
+
+    [Theory]
+    [InlineData("{}", 40, true)]
+    [InlineData("{}", 27, false)]
+    [InlineData("""{"envoy_dynamic_updates":false}""", 40, false)]
+    [InlineData("""{"envoy_public_listener_json":"{\"name\":\"public\",\"filter_chains\":[{}]}"}""", 40, false)]
+    public void Default_of_the_agent_applies_silently_where_it_can(string config, int minor, bool isDynamic)
+    {
+        Snapshot.Agent = Snapshot.Agent with { UsesDynamicUpdates = true };
+        Configure(config);
+        Version = new EnvoyVersion(minor);
+        Assert.Equal(isDynamic, Generate()!.Dynamic.Intentions is not null);
+        Assert.Empty(Snapshot.Warnings);
     }
 
     [Theory]
@@ -146,7 +160,7 @@ public sealed partial class DynamicUpdatesTests : SidecarFixture
     public void Rules_that_changed_between_streams_drain_the_chain_once(bool reportsRulesFirst)
     {
         (XdsResource listener, XdsResource rules) = Start();
-        _core = new DeltaCore();
+        _core = new DeltaCore(Assert.Fail);
         Allow("a", "b");
         Update();
         string listenerVersion = Generate()!.Dynamic.Intentions!.CreateListener(7).Version;

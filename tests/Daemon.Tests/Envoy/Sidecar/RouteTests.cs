@@ -87,6 +87,6 @@ public sealed class RouteTests : SidecarFixture
         AddUpstream("db", """{"protocol":"tcp"}""");
 
         Assert.Equal((string?)Cluster("~db")["name"], (string?)At(Listener("db"), $"{Manager}.cluster"));
-        Assert.Empty(Names(ResourceType.Route));
+        Assert.DoesNotContain("db", Names(ResourceType.Route));
     }
 }

@@ -105,19 +105,19 @@ public sealed class UpstreamTests : SidecarFixture
     }
 
     [Fact]
-    public void An_HTTP_upstream_without_config_entries_has_an_inline_route()
+    public void An_HTTP_upstream_without_config_entries_gets_its_route_by_RDS()
     {
         AddUpstream("db", """{"protocol":"grpc"}""");
         JsonObject cluster = Cluster("~db");
 
         AssertJson(
             $$$"""
-            {"name":"db","virtual_hosts":[{"name":"db.default.dc1","domains":["*"],
+            {"name":"db","virtual_hosts":[{"name":"db","domains":["*"],
              "routes":[{"match":{"prefix":"/"},"route":{"cluster":"{{{cluster["name"]}}}"}}]}]}
             """,
-            At(Listener("db"), $"{Manager}.route_config"));
+            Routes("db"));
         Assert.True(cluster.ContainsKey("typed_extension_protocol_options"));
-        Assert.Empty(Names(ResourceType.Route));
+        Assert.Equal("db", (string?)At(Listener("db"), $"{Manager}.rds.route_config_name"));
     }
 
     [Fact]

@@ -142,6 +142,18 @@ public sealed class UntrustedPeerTests : IDisposable
     }
 
     [Fact]
+    public void Identity_of_a_failover_target_in_another_peer_is_dropped()
+    {
+        const string Usable = "spiffe://a.consul/ns/default/dc/dc1/svc/db";
+        CheckServiceNode sidecar = CreateSidecar("db.default.default.x.external.a.consul", Usable);
+        PeeringServiceMeta meta = sidecar.Service.Connect.PeerMeta! with { SpiffeId = [Usable, "spiffe://a.consul/ns/default/dc//svc/db"] };
+        Assert.Null(Connect("a").PushService(
+            "db-sidecar-proxy", sidecar with { Service = sidecar.Service with { Connect = sidecar.Service.Connect with { PeerMeta = meta } } }));
+        CheckServiceNode stored = Assert.Single(_local.State.ImportedFrom("a").CheckServiceNodes("db-sidecar-proxy", watches: null).Value);
+        Assert.Equal([Usable], stored.Service.Connect.PeerMeta!.SpiffeId);
+    }
+
+    [Fact]
     public void Only_a_dialer_stores_addresses_and_only_valid_ones()
     {
         Assert.NotNull(Connect("dialer").Push(PeerResourceType.Addresses, "", SessionUnderTest.EncodeTexts("10.0.0.1:8503")));

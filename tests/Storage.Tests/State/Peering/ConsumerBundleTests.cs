@@ -11,13 +11,15 @@ public sealed class ConsumerBundleTests : IDisposable
 
     public void Dispose() => _fixture.Dispose();
 
-    [Fact]
-    public void Routed_service_gets_the_bundle_and_a_failover_target_does_not()
+    [Theory]
+    [InlineData("http")]
+    [InlineData("tcp")]
+    public void Routed_service_gets_the_bundle_and_a_failover_target_does_not(string protocol)
     {
         string[] services = ["front", "routed", "standby", "other"];
         _fixture.AddPeers("east");
         Assert.Null(_fixture.Write(new TrustBundleWriteRequest(new() { PeerName = "east" })));
-        foreach (string name in services) Write(new ServiceConfigEntry { Name = name, Protocol = "http" });
+        foreach (string name in services) Write(new ServiceConfigEntry { Name = name, Protocol = protocol });
         Write(new ServiceResolverConfigEntry { Name = "front", Redirect = new("routed", "", "", "") });
         Write(new ServiceResolverConfigEntry
         {

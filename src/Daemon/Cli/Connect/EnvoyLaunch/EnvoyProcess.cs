@@ -6,7 +6,7 @@ namespace Consul.Fast.Daemon.Cli.Connect.EnvoyLaunch;
 internal static class EnvoyProcess
 {
     private static readonly string[] s_hotRestartOptions =
-        ["--restart-epoch", "--hot-restart-version", "--drain-time-s", "--parent-shutdown-time-s"];
+        ["--restart-epoch", "--hot-restart-version", "--parent-shutdown-time-s", "--disable-hot-restart"];
 
     private static readonly TimeSpan s_versionTimeout = TimeSpan.FromSeconds(5);
 

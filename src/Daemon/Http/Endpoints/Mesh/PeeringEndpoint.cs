@@ -45,7 +45,8 @@ internal sealed class PeeringEndpoint(RpcServices services)
         routes.Read(
             "/v1/peerings", services.Fetch(PeeringMethods.List), s_style with { RenderError = RenderListErrorAsync },
             traits: new() { BlockedWith = [] }, parse: SendToLocalLeader,
-            render: static (response, _, peerings) => response.WithMeta().JsonAsync(peerings, s_writePeerings));
+            render: static (response, _, peerings) =>
+                response.WithMeta().JsonAsync([.. peerings.Where(static peering => !peering.IsProvisional)], s_writePeerings));
         routes.Read(
             "/v1/exported-services", services.Fetch(PeeringMethods.ResolvedExports), ReadStyle.Global,
             traits: new() { BlockedWith = ["/v1/config/"] },

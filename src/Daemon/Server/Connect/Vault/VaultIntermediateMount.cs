@@ -97,8 +97,10 @@ internal sealed class VaultIntermediateMount(VaultSession session, VaultSettings
 
     public async Task<string> SignAsync(SigningRequest request)
     {
-        VaultResponse response = await session.SendAsync(
-            VaultRequest.Put(_mount, _signPath, new("csr", request.ToPem()), new("ttl", GoDuration.Format(settings.Common.LeafLifetime))));
+        // Vault would also certify the common name as a DNS name, with which Consul's sidecars do not identify a peer's service.
+        VaultResponse response = await session.SendAsync(VaultRequest.Put(
+            _mount, _signPath, new("csr", request.ToPem()), new("ttl", GoDuration.Format(settings.Common.LeafLifetime)),
+            new("exclude_cn_from_sans", true)));
         return response.Require("certificate");
     }
 

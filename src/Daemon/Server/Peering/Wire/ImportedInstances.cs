@@ -64,7 +64,7 @@ internal static class ImportedInstances
                 DestinationServiceName = row.Proxy.DestinationServiceName,
                 DestinationServiceId = row.Proxy.DestinationServiceId,
             },
-            Connect = isSidecar ? ServiceConnect.None with { PeerMeta = row.Connect.PeerMeta } : ServiceConnect.None,
+            Connect = isSidecar ? ServiceConnect.None with { PeerMeta = WithUsableIdentities(row.Connect.PeerMeta) } : ServiceConnect.None,
         };
         return new CheckServiceNode(instance.Node, service, [.. (instance.Checks ?? []).Select(check => new HealthCheck
         {
@@ -96,15 +96,25 @@ internal static class ImportedInstances
             if (Unify(sni[(label + ExternalLabel.Length)..], ref trustDomain) is { } error) return error;
         }
 
-        foreach (string uri in meta.SpiffeId ?? [])
+        SpiffeId[] identities = [.. (meta.SpiffeId ?? []).Select(ParseIdentity).OfType<SpiffeId>()];
+        if (identities.Length == 0 && meta.SpiffeId is [var uri, ..])
+            return $"{GoText.Quote(uri)} is not the SPIFFE ID of a service or a mesh gateway";
+        foreach (SpiffeId id in identities)
         {
-            if (!SpiffeId.TryParse(uri, out SpiffeId? id, out _) || id is not (SpiffeService or SpiffeMeshGateway))
-                return $"{GoText.Quote(uri)} is not the SPIFFE ID of a service or a mesh gateway";
             if (Unify(id.Host, ref trustDomain) is { } error) return error;
         }
 
         return null;
     }
+
+    /// <summary>
+    /// Drops the identities that no proxy can have. For example, Consul lists a failover target in another peer without a datacenter.
+    /// </summary>
+    private static PeeringServiceMeta? WithUsableIdentities(PeeringServiceMeta? meta) =>
+        meta?.SpiffeId is { } uris ? meta with { SpiffeId = [.. uris.Where(static uri => ParseIdentity(uri) is not null)] } : meta;
+
+    private static SpiffeId? ParseIdentity(string uri) =>
+        SpiffeId.TryParse(uri, out SpiffeId? id, out _) && id is SpiffeService or SpiffeMeshGateway ? id : null;
 
     private static string? Unify(string domain, ref string trustDomain)
     {

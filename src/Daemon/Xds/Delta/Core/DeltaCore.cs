@@ -20,21 +20,30 @@ internal sealed class DeltaCore
     // Envoy discards a whole response for one invalid resource, so each secret has its own responses.
     private readonly DeltaSubscription _roots = new(ResourceType.Secret, trustsReportedVersions: true);
     private readonly DeltaSubscription _leaf = new(ResourceType.Secret, trustsReportedVersions: true);
-    private readonly DeltaSubscription _certificates = new(ResourceType.Secret, trustsReportedVersions: true);
+    private readonly CertificateRetries _certificates = new();
     private readonly IntentionRollout _intentions = new();
+    private readonly ListenerGuard _guard;
     private readonly DeltaSubscription[] _subscriptions;
     private ProxyResources? _resources;
     private XdsResource? _publicListener;
     private ulong _nonce;
 
-    public DeltaCore() => _subscriptions =
-        [_clusters, _endpoints, _listeners, _routes, _roots, _leaf, _certificates, _intentions.Routes, _intentions.Filters];
+    /// <param name="warn">Reports what replaces a rejected listener.</param>
+    public DeltaCore(Action<string> warn)
+    {
+        _guard = new ListenerGuard(_listeners, warn);
+        _subscriptions =
+        [
+            _clusters, _endpoints, _listeners, _routes, _roots, _leaf, _certificates.Subscription, _intentions.Routes, _intentions.Filters,
+        ];
+    }
 
     /// <summary>The responses that the client has neither acknowledged nor rejected.</summary>
     public IEnumerable<DeltaResponse> InFlight => _subscriptions.Select(static each => each.InFlight).OfType<DeltaResponse>();
 
     /// <summary>The number of resources whose current version the client has rejected, alone or with others.</summary>
-    public int RejectedCount => _subscriptions.Sum(static each => each.RejectedCount) + (_intentions.IsDenyingAll ? 1 : 0);
+    public int RejectedCount =>
+        _subscriptions.Sum(static each => each.RejectedCount) + _guard.ReplacedCount + (_intentions.IsDenyingAll ? 1 : 0);
 
     /// <summary>Sets the resources that the client should have.</summary>
     public void Update(ProxyResources resources)
@@ -49,7 +58,7 @@ internal sealed class DeltaCore
 
         _resources = resources;
         _certificates.Update(resources.Secrets);
-        _clusters.Update(resources.Clusters);
+        _clusters.Update(_listeners.IsRequested ? resources.Clusters : RetainEdsClusters(resources.Clusters));
         _endpoints.Update(_clusters.InFlight is { } sent ? RetainEndpoints(sent, resources.Endpoints) : resources.Endpoints);
         UpdateListeners(resources.Listeners);
         _routes.Update(resources.Routes);
@@ -60,27 +69,39 @@ internal sealed class DeltaCore
     public bool Receive(DeltaRequest request, bool isEnvoy)
     {
         if (request.Type is not { } type) return true;
-        bool hadClustersInFlight = _clusters.InFlight is not null, isExpected = false;
+        bool hadClustersInFlight = _clusters.InFlight is not null, wasStarting = !_listeners.IsRequested, isExpected = false;
+        DeltaResponse? listeners = _listeners.InFlight;
         _intentions.Receive(request);
+        _certificates.Receive(request);
         foreach (DeltaSubscription subscription in _subscriptions)
         {
             if (subscription.Type == type) isExpected |= subscription.Receive(request, isEnvoy);
         }
 
+        if (type == ResourceType.Listener) _guard.Receive(request, completed: _listeners.InFlight is null ? listeners : null);
         if (_resources is null) return isExpected;
+        if (wasStarting && _listeners.IsRequested && !_clusters.Resources.Equals(_resources.Clusters))
+            _clusters.Update(_resources.Clusters);
         if (hadClustersInFlight && _clusters.InFlight is null && _endpoints.Resources != _resources.Endpoints)
             _endpoints.Update(_resources.Endpoints);
         if (_intentions.Listener != _publicListener) UpdateListeners(_resources.Listeners);
         return isExpected;
     }
 
+    /// <summary>Offers the rejected listeners with intentions and certificates again, whose files may have appeared on the host.</summary>
+    public void RetryRejected()
+    {
+        _guard.Retry();
+        _certificates.Retry();
+    }
+
     /// <summary>Returns the next response and records it as sent. Null if nothing is due.</summary>
     public DeltaResponse? Next()
     {
         if (_resources is null) return null;
-        if ((SendDynamic() ?? SendCertificate() ?? SendBackends()) is { } first) return first;
+        if ((SendDynamic() ?? SendCertificate() ?? SendBackends() ?? SendProtectedListener()) is { } first) return first;
         // Changes to existing endpoints do not delay listeners.
-        if (_clusters.InFlight is not null || _endpoints.IsMissingResources) return SendProtected();
+        if (_clusters.InFlight is not null || _endpoints.IsMissingResources) return SendProtectedRoutes();
         bool removals = !_resources.IsPartial;
         if ((Send(_listeners, upserts: true, removals) ?? Send(_routes, upserts: true, removals)) is { } routing) return routing;
         if (_listeners.InFlight is not null || _routes.InFlight is not null) return null;
@@ -94,7 +115,7 @@ internal sealed class DeltaCore
     private void UpdateListeners(ResourceSet listeners)
     {
         _publicListener = _intentions.Listener;
-        _listeners.Update(_publicListener is null ? listeners : new ResourceSet(listeners.Items.Prepend(_publicListener)));
+        _guard.Update(_publicListener is null ? listeners : new ResourceSet(listeners.Items.Prepend(_publicListener)));
     }
 
     /// <summary>Sends the rules and the secrets. A leaf never precedes the roots that it may depend on.</summary>
@@ -103,8 +124,7 @@ internal sealed class DeltaCore
         ?? Send(_roots, upserts: true, removals: false)
         ?? (_roots.HasUnsentChanges ? null : Send(_leaf, upserts: true, removals: false));
 
-    /// <summary>Sends one certificate of an API gateway. Envoy rejects one whose files it cannot read, so that is retried.</summary>
-    private DeltaResponse? SendCertificate() => Send(_certificates, _certificates.FindOneUpsert()) ?? Retry(_certificates);
+    private DeltaResponse? SendCertificate() => Send(_certificates.Subscription, _certificates.Subscription.FindOneUpsert());
 
     /// <summary>
     /// Envoy acknowledges clusters only once it has their endpoints. So endpoints do not wait for that, and a target that failed to load
@@ -114,11 +134,29 @@ internal sealed class DeltaCore
         Send(_clusters, upserts: true, removals: false) ?? Send(_endpoints, upserts: true, removals: false)
         ?? Send(_endpoints, _endpoints.FindPlaceholders(_clusters.Resources, CreateEmptyAssignment));
 
-    /// <summary>Updates the listeners that enforce intentions, and their routes, while an upstream holds back the others.</summary>
-    private DeltaResponse? SendProtected() =>
-        Send(_listeners, _listeners.FindUpserts(listener => listener.IsProtected && _listeners.FindHeldVersion(listener.Name) is not null))
-        ?? Send(_routes, _routes.FindUpserts(routes =>
-            _listeners.Resources.Items.Any(listener => listener.IsProtected && listener.Children.Contains(routes.Name))));
+    /// <summary>
+    /// Updates or removes a listener that enforces intentions, without waiting for an upstream. An update has its own response, so that a
+    /// rejection concerns that listener.
+    /// </summary>
+    private DeltaResponse? SendProtectedListener() => Send(_listeners, _guard.FindRemovals()) ?? (
+        _listeners.FindUpserts(listener => listener.IsProtected && _listeners.FindHeldVersion(listener.Name) is not null) is { } due
+            ? Send(_listeners, due with { Resources = [due.Resources[0]] }) : null);
+
+    /// <summary>Updates the routes of the listeners that enforce intentions, while an upstream holds back the others.</summary>
+    private DeltaResponse? SendProtectedRoutes() => Send(_routes, _routes.FindUpserts(routes =>
+        _listeners.Resources.Items.Any(listener => listener.IsProtected && listener.Children.Contains(routes.Name))));
+
+    /// <summary>
+    /// Keeps the EDS clusters that were sent from becoming another type. Envoy never finishes its start if that happens before it has
+    /// requested listeners.
+    /// </summary>
+    private ResourceSet RetainEdsClusters(ResourceSet clusters)
+    {
+        HashSet<string> withoutEds = [.. from cluster in clusters.Items where cluster.Children.Count == 0 select cluster.Name];
+        return new ResourceSet(_clusters.Resources.Items
+            .Where(sent => sent.Children.Count > 0 && withoutEds.Contains(sent.Name) && _clusters.FindHeldVersion(sent.Name) is not null)
+            .Concat(clusters.Items));
+    }
 
     /// <summary>
     /// Adds the endpoints of clusters in flight that the new snapshot no longer has. Without them, Envoy would not acknowledge those

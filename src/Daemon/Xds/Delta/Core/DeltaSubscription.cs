@@ -41,7 +41,6 @@ internal sealed class DeltaSubscription(ResourceType type, bool trustsReportedVe
     /// <summary>The names whose last response was a placeholder.</summary>
     private readonly HashSet<string> _placeholders = [];
     private int _nameChars;
-    private bool _isRequested;
     private bool _isWildcard;
     private bool _isUpdatedSinceSend;
 
@@ -60,6 +59,9 @@ internal sealed class DeltaSubscription(ResourceType type, bool trustsReportedVe
 
     /// <summary>The response that the client has neither acknowledged nor rejected.</summary>
     public DeltaResponse? InFlight { get; private set; }
+
+    /// <summary>Whether the client has sent a request for this type.</summary>
+    public bool IsRequested { get; private set; }
 
     /// <summary>Whether the client wants a resource that exists, but holds no version of it.</summary>
     public bool IsMissingResources => _mayHaveUpserts
@@ -90,8 +92,8 @@ internal sealed class DeltaSubscription(ResourceType type, bool trustsReportedVe
     public bool Receive(DeltaRequest request, bool isEnvoy)
     {
         bool ignoresNames = isEnvoy && IsRoot;
-        bool keepsHeld = trustsReportedVersions && !_isRequested;
-        if (!_isRequested) Begin(request, ignoresNames || request.Subscribe.Count == 0 || request.Subscribe.Contains(Wildcard));
+        bool keepsHeld = trustsReportedVersions && !IsRequested;
+        if (!IsRequested) Begin(request, ignoresNames || request.Subscribe.Count == 0 || request.Subscribe.Contains(Wildcard));
         bool isExpected = request.Nonce.Length == 0 || Complete(request);
         if (ignoresNames) return isExpected;
         foreach (string name in request.Subscribe) Subscribe(name, keepsHeld);
@@ -107,6 +109,9 @@ internal sealed class DeltaSubscription(ResourceType type, bool trustsReportedVe
     }
 
     public bool Wants(string name) => _isWildcard || _names.Contains(name);
+
+    /// <summary>Returns whether the client has rejected the last response with this resource.</summary>
+    public bool IsRejected(string name) => _unaccepted.Contains(name);
 
     /// <summary>Returns the version that the client has reported or was sent, or null.</summary>
     public string? FindHeldVersion(string name) => _held.GetValueOrDefault(name);
@@ -148,7 +153,7 @@ internal sealed class DeltaSubscription(ResourceType type, bool trustsReportedVe
     /// <summary>Returns the differences of the selected kinds, or null if there are none or a response is in flight.</summary>
     public DeltaChanges? FindChanges(bool upserts, bool removals)
     {
-        if (!_isRequested || InFlight is not null) return null;
+        if (!IsRequested || InFlight is not null) return null;
         List<XdsResource>? resources = upserts && _mayHaveUpserts ? FindUpserts() : null;
         List<string>? removed = removals && _mayHaveRemovals ? FindRemovals() : null;
         return resources is null && removed is null && !_needsFirstResponse ? null : new DeltaChanges(resources ?? [], removed ?? []);
@@ -194,7 +199,7 @@ internal sealed class DeltaSubscription(ResourceType type, bool trustsReportedVe
     private void Begin(DeltaRequest request, bool isWildcard)
     {
         if (request.InitialVersions.Count > NamesMax) throw TooManyNames();
-        (_isRequested, _isWildcard, _needsFirstResponse) = (true, isWildcard, isWildcard && IsRoot);
+        (IsRequested, _isWildcard, _needsFirstResponse) = (true, isWildcard, isWildcard && IsRoot);
         _mayHaveUpserts = _mayHaveRemovals = true;
         foreach ((string name, string version) in request.InitialVersions)
         {

@@ -1,0 +1,61 @@
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Daemon.Tests.Envoy.Traffic;
+
+/// <summary>The features that a request from <c>web</c> to <c>db</c> meets.</summary>
+/// <param name="Resolver">Empty, <c>redirect</c>, <c>subset</c>, <c>failover</c>, or <c>router</c> for the paths below /public/.</param>
+/// <param name="Caller">The kind of the caller's proxy.</param>
+/// <param name="Action">That of the caller's intention: <c>allow</c>, <c>deny</c>, <c>public</c> for a permission, or empty for none.</param>
+internal sealed record Combination(string Protocol, string Resolver, string Caller, string Action)
+{
+    public bool AllowsByDefault { get; private init; }
+
+    public bool UsesVault { get; private init; }
+
+    public bool IsPeer { get; private init; }
+
+    /// <summary>Whether a peer's caller connects through its own mesh gateway.</summary>
+    public bool UsesLocalGateway { get; private init; }
+
+    /// <summary>Whether the services are behind a terminating gateway instead of sidecars.</summary>
+    public bool IsTerminated { get; private init; }
+
+    public bool RequiresJwt { get; private init; }
+
+    public bool IsDynamic { get; private init; }
+
+    public bool IsHttp => Protocol != "tcp";
+
+    public static Combination Create(Random random)
+    {
+        string caller = Pick(ServiceKinds.ConnectProxy, ServiceKinds.IngressGateway, ServiceKinds.ApiGateway);
+        string protocol = caller == ServiceKinds.ApiGateway ? Pick("tcp", "http") : Pick("tcp", "http", "grpc");
+        bool isPeer = Toss(), isHttp = protocol != "tcp";
+
+        // An exported service does not fail over, and an API gateway ignores the router of a local service.
+        string router = isHttp && (isPeer || caller != ServiceKinds.ApiGateway) ? "router" : "";
+        string resolver = Pick("", "redirect", "subset", isPeer ? "redirect" : "failover", router);
+        return new(protocol, resolver, caller, Pick("", "allow", "deny", isHttp ? "public" : "allow"))
+        {
+            AllowsByDefault = Toss(),
+            UsesVault = Toss(),
+            IsPeer = isPeer,
+            UsesLocalGateway = Toss(),
+            IsTerminated = Toss(),
+            RequiresJwt = random.Next(3) == 0,
+            IsDynamic = Toss(),
+        };
+
+        string Pick(params string[] items) => items[random.Next(items.Length)];
+
+        bool Toss() => random.Next(2) == 0;
+    }
+
+    /// <summary>Decides a request as the manual describes intentions.</summary>
+    public bool Allows(bool isPublic, bool hasToken) => Action switch
+    {
+        "" => AllowsByDefault,
+        "deny" => false,
+        _ => (!RequiresJwt || (IsHttp && hasToken)) && (Action == "allow" || isPublic || AllowsByDefault),
+    };
+}
