@@ -117,6 +117,21 @@ public sealed class DisruptionTests
     });
 
     [Fact]
+    public Task Member_whose_name_starts_another_nodes_ID_leaves_that_node_alone() => VirtualCluster.RunAsync(seed: 0, async cluster =>
+    {
+        ClusterAgent[] servers = await cluster.StartServersAsync(1);
+        ClusterAgent original = await cluster.StartClientAsync(servers, "-node-id=db111111-2222-3333-4444-555555555555");
+        await cluster.UntilHealthAsync(original, original, "passing");
+        string session = await CreateSessionAsync(original, "{}");
+
+        ClusterAgent db = cluster.Add("db", $"-retry-join={servers[0].Address}");
+        await db.StartAsync();
+        await cluster.UntilHealthAsync(original, db, "passing");
+        Assert.Equal(1, (await original.Api.Get($"/v1/session/info/{session}")).Json.GetArrayLength());
+        Assert.DoesNotContain("marking health critical", servers[0].Log, StringComparison.Ordinal);
+    });
+
+    [Fact]
     public Task Server_that_cannot_verify_a_token_does_not_report_it_as_unknown() => VirtualCluster.RunAsync(seed: 0, async cluster =>
     {
         const string Root = "00000000-0000-0000-0000-000000000001";

@@ -37,10 +37,11 @@ public sealed class CalendarTests
         for (int start = 1; start <= 2; start++)
         {
             await retired.StartAsync();
-            await cluster.UntilLoggedAsync(retired, "is no longer a member of the running cluster", times: start);
+            await cluster.UntilAsync(
+                async () => (await running.Api.Get("/v1/operator/servers")).Text.Contains("move the raft directory", StringComparison.Ordinal),
+                $"the fence after start {start}");
             Assert.Equal(3, (await running.GetRaftServersAsync()).Count);
             Assert.NotEqual("old", (await retired.Api.Get("/v1/kv/key?raw&stale")).Text);
-            Assert.Contains("move the raft directory", (await running.Api.Get("/v1/operator/servers")).Text, StringComparison.Ordinal);
             await retired.StopAsync();
         }
 
@@ -83,7 +84,9 @@ public sealed class CalendarTests
         ca.Configure(server);
         ClusterAgent client = cluster.Add("c1", $"-retry-join={server.Address}", $"-hcl=auto_encrypt {{ tls = true }} ca_file = \"{ca.CaFile}\"");
         await server.StartAsync();
-        await cluster.PutAsync(server, "key", "1");
+
+        // The root must be from before the clock was ahead, because only an operator replaces it.
+        await cluster.UntilAsync(async () => (await server.Api.Get("/v1/agent/connect/ca/leaf/web")).Status == 200, "the CA");
         server.ClockOffset = client.ClockOffset = TimeSpan.FromDays(2);
         await client.StartAsync();
         await cluster.PutAsync(client, "key", "2");

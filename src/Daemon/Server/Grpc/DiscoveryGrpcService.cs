@@ -55,6 +55,7 @@ internal sealed class DiscoveryGrpcService(IServerContext server, ReadyServers s
         [.. servers.Find().Select(known => new DiscoveredServer(known.Id, GetAddress(known, wan), known.Build))];
 
     private string GetAddress(ServerTags known, bool wan) =>
-        wan && server.Store.Current.FindNode(known.Name)?.TaggedAddresses is { } tagged && tagged.TryGetValue("wan", out string address)
+        wan && server.Store.Current.FindNodeByName(known.Name)?.TaggedAddresses is { } tagged
+        && tagged.TryGetValue("wan", out string address)
             ? address : known.Address.Address.ToString();
 }

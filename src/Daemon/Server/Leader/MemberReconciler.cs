@@ -119,7 +119,7 @@ internal sealed class MemberReconciler(
         if (server is null) await DeleteServerServiceAsync(member.Name);
         ClusterState state = store.Current;
         NodeService? service = server is null ? null : ServerService(member, server);
-        Node? node = state.FindNode(member.Name);
+        Node? node = state.FindNodeByName(member.Name);
         string address = member.Address.ToString();
         string id = member.Tag("id");
         bool isOther = node is { Id.Length: > 0 } && id.Length > 0 && !string.Equals(node.Id, id, StringComparison.OrdinalIgnoreCase);
@@ -164,7 +164,7 @@ internal sealed class MemberReconciler(
     private async ValueTask RegisterFailedAsync(Member member)
     {
         ClusterState state = store.Current;
-        Node? node = state.FindNode(member.Name);
+        Node? node = state.FindNodeByName(member.Name);
         if (node is null)
         {
             ServerLog.FailureIgnored(logger, member.Name);
@@ -209,7 +209,7 @@ internal sealed class MemberReconciler(
 
     private async ValueTask DeleteNodeAsync(string node, string reason)
     {
-        if (store.Current.FindNode(node) is null) return;
+        if (store.Current.FindNodeByName(node) is null) return;
         ServerLog.MemberDeregistered(logger, node, reason);
         ProposalResult result = await commands.ProposeAsync(new DeregisterRequest { Datacenter = datacenter, Node = node });
         ReportFailure(node, result);

@@ -65,7 +65,7 @@ public static class UnchangedCommands
     {
         ArgumentNullException.ThrowIfNull(state);
         ArgumentNullException.ThrowIfNull(request);
-        if (state.FindNode(request.Node) is not { } node || node.Address != request.Address) return false;
+        if (state.FindNodeByName(request.Node) is not { } node || node.Address != request.Address) return false;
         if (request.Service is { } service)
         {
             NodeService? known = state.Tables.Services.Get(GetKey(request.Node, service.Id));

@@ -22,7 +22,7 @@ internal sealed class HealthService
         Selectable<HealthCheck> checks = FilterSelectors.HealthCheck;
         _inState = new(queries, datacenter, checks, FindInState)
         {
-            GetNode = static (state, check) => state.FindNode(check.Node),
+            GetNode = static (state, check) => state.FindNodeByName(check.Node),
             GetNodeName = static check => check.Node,
         };
         _ofNode = new(queries, datacenter, checks, static (state, request, watches) => state.NodeChecks(request.Node, watches))
@@ -32,7 +32,7 @@ internal sealed class HealthService
         };
         _ofService = new(queries, datacenter, checks, FindChecks)
         {
-            GetNode = static (state, check) => state.FindNode(check.Node),
+            GetNode = static (state, check) => state.FindNodeByName(check.Node),
             GetNodeName = static check => check.Node,
         };
         var counters = new ServiceQueryCounters(server.Metrics, "health");
