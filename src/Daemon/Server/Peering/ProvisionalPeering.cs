@@ -1,5 +1,4 @@
 using Consul.Fast.Daemon.Server.Peering.Core;
-using Consul.Fast.Net.Rpc;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 
