@@ -52,6 +52,7 @@ public sealed class CodecTests
         ["src/Daemon/Checks/DockerCheck.cs"] = "a request of Docker's",
         ["src/Daemon/Cli/Acl/ExplanationReport.cs"] = "a report for people",
         ["src/Daemon/Cli/Debug/DebugCommand.cs"] = "a file for people",
+        ["src/Daemon/Cli/Init/ClusterDescription.cs"] = "a file whose root also holds the fields of the primary datacenter",
         ["src/Daemon/Cli/Snapshot/SnapshotReport.cs"] = "a report for people",
         ["src/Daemon/Http/Endpoints/Agent/AgentHealthEndpoint.cs"] = "a check with the definition that it does not have",
         ["src/Daemon/Http/Endpoints/Agent/AgentNodeEndpoint.cs"] = "what the agent and its pool say of themselves",

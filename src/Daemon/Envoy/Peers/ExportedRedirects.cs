@@ -12,7 +12,7 @@ internal static class ExportedRedirects
         IReadOnlyList<IConfigEntry>? entries = peers.IsEmpty ? [] : snapshot.Get(new ConfigEntriesQuery(ConfigEntryKinds.ServiceResolver));
         if (entries is null) return null;
         Dictionary<string, ServiceResolverRedirect> redirects = entries.OfType<ServiceResolverConfigEntry>()
-            .Where(static entry => entry.Redirect is not null)
+            .Where(static entry => entry.Redirect is not null).DistinctBy(static entry => entry.Name, StringComparer.OrdinalIgnoreCase)
             .ToDictionary(static entry => entry.Name, static entry => entry.Redirect!, StringComparer.OrdinalIgnoreCase);
 
         // Envoy rejects the listener for a repeated server name, or a partial wildcard.
