@@ -66,6 +66,16 @@ public sealed class EnvoyEntryRulesTests : SidecarFixture
         """) is null);
 
     [Fact]
+    public void Rewrite_with_a_line_break_fails_the_write() => Assert.Contains(
+        "has a line break", Check(Router("""{"Match":{"HTTP":{"PathPrefix":"/a"}},"Destination":{"PrefixRewrite":"/a\nb"}}""")));
+
+    [Theory]
+    [InlineData("false", 0)]
+    [InlineData("\"off\"", 1)]
+    public void Mistyped_value_of_dynamic_updates_gets_a_warning(string value, int warnings) => Assert.Equal(
+        warnings, IneffectiveValues.Find(Parse($$"""{"Kind":"proxy-defaults","Name":"global","Config":{"envoy_dynamic_updates":{{value}} } }""")).Count());
+
+    [Fact]
     public void Stored_problem_does_not_block_a_write_that_adds_a_deny()
     {
         const string Match = """{"PathRegex":"*"}""";
@@ -95,6 +105,7 @@ public sealed class EnvoyEntryRulesTests : SidecarFixture
             """{"Kind":"service-defaults","Name":"db","Protocol":"http"}""",
             Router("""
                 {"Match":{"HTTP":{"PathRegex":"/(?!x)"}}},
+                {"Match":{"HTTP":{"PathPrefix":"/b"}},"Destination":{"PrefixRewrite":"/a\nb"}},
                 {"Match":{"HTTP":{"PathPrefix":"/a"}},"Destination":{"RequestHeaders":{"Set":{"Host":"db","x":"100%","z":"%CLIENT_IP%"},"Remove":[":path","y"]}}}
                 """));
         AddUpstream("db");

@@ -16,8 +16,8 @@ internal sealed class ProxyDiagnosis(DoctorClient client, Diagnosis diagnosis)
         {
             diagnosis.AddCritical(
                 Areas.Services,
-                $"the proxy {proxy} on {agent.Node} rejects its configuration, so it may enforce outdated intentions. "
-                + "The agent's log has the reason",
+                $"the proxy {proxy} on {agent.Node} rejects its configuration, so it may run with an earlier one, or without a "
+                + "listener, a certificate or its access log. The agent's log has the reason",
                 Remedies.ShowLog);
         }
     }

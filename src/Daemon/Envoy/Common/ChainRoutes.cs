@@ -14,9 +14,9 @@ internal sealed class ChainRoutes(CompiledDiscoveryChain chain, EnvoyVersion ver
     /// <summary>The router's routes, or one route for all requests if the chain has no router.</summary>
     public IReadOnlyList<DiscoveryRoute> Definitions => chain.GetNode(chain.StartNode).Routes ?? [new(null, chain.StartNode)];
 
-    /// <summary>Omits a route with a match that Envoy rejects, so that the other routes work.</summary>
+    /// <summary>Omits a route with a match or a rewrite that Envoy rejects, so that the other routes work.</summary>
     public JsonArray CreateAll() =>
-        Definitions.Where(static route => !EnvoyValues.FindProblems(route.Definition?.Match?.Http).Any()).Select(Create).ToJsonArray();
+        Definitions.Where(static route => !EnvoyValues.FindProblems(route.Definition).Any()).Select(Create).ToJsonArray();
 
     public JsonObject Create(DiscoveryRoute definition)
     {

@@ -7,10 +7,9 @@ namespace Consul.Fast.Daemon.Envoy.Common;
 /// <summary>The option that delivers a sidecar's certificates by SDS, and its intentions by RDS or ECDS.</summary>
 internal static class DynamicUpdates
 {
+    public const string Key = "envoy_dynamic_updates";
     public const string LeafSecret = "leaf";
     public const string RootsSecret = "roots";
-
-    private const string Key = "envoy_dynamic_updates";
 
     /// <summary>The first version that has ECDS for network filters.</summary>
     private const int OldestMinor = 28;

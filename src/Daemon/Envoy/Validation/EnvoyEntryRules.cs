@@ -24,7 +24,7 @@ internal static class EnvoyEntryRules
             from problem in EnvoyValues.FindProblems(source.Permissions)
             select $"source {GoText.Quote(source.Name)}: {problem}"),
         JwtProviderConfigEntry provider => JwtValues.FindProblems(provider),
-        ServiceRouterConfigEntry router => (router.Routes ?? []).SelectMany(static route => EnvoyValues.FindProblems(route.Match?.Http)
+        ServiceRouterConfigEntry router => (router.Routes ?? []).SelectMany(static route => EnvoyValues.FindProblems(route)
             .Concat(FindProblems(route.Destination?.RequestHeaders, route.Destination?.ResponseHeaders))),
         ServiceSplitterConfigEntry splitter =>
             (splitter.Splits ?? []).SelectMany(static split => FindProblems(split.RequestHeaders, split.ResponseHeaders)),

@@ -18,6 +18,11 @@ internal static class EnvoyValues
         (permissions ?? []).SelectMany(static permission =>
             CheckMatch(permission.Http?.PathRegex ?? "", permission.Http?.Header).Concat(JwtValues.FindProblems(permission.Jwt)));
 
+    /// <summary>Returns the problems for which a whole route must be left out.</summary>
+    public static IEnumerable<string> FindProblems(ServiceRoute? route) => FindProblems(route?.Match?.Http).Concat(
+        route?.Destination?.PrefixRewrite is { } path && HasLineBreak(path)
+            ? [$"the PrefixRewrite {GoText.Quote(path)} has a line break or a null character"] : []);
+
     public static IEnumerable<string> FindProblems(ServiceRouteHttpMatch? match) => CheckMatch(match?.PathRegex ?? "", match?.Header)
         .Concat((match?.QueryParam ?? []).Select(static parameter => CheckRegex(parameter.Regex)).OfType<string>());
 

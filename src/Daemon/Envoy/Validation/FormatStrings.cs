@@ -48,7 +48,7 @@ internal static class FormatStrings
     private static readonly HashSet<string> s_needArgument =
     [
         .. Split("", "CLUSTER_METADATA DYNAMIC_METADATA ENVIRONMENT REQ REQUEST_HEADER RESP RESPONSE_HEADER RESPONSE_TRAILER TRAILER"),
-        "UPSTREAM_METADATA",
+        .. Split("", "CEL COMMON_DURATION FILTER_STATE METADATA UPSTREAM_FILTER_STATE UPSTREAM_METADATA"),
     ];
 
     /// <summary>These take neither an argument nor a length. Others may, depending on Envoy's version.</summary>

@@ -26,8 +26,16 @@ internal static class IneffectiveValues
         JwtProviderConfigEntry provider when JwtProviders.FindProblem(provider) is { } problem =>
             [$"intentions accept none of its tokens, because {problem}"],
         FileSystemCertificateConfigEntry when GatewayCertificate.Inspect(entry)?.Problem is { } problem => [problem],
+        ProxyConfigEntry proxies => CheckDynamicUpdates(proxies),
         _ => [],
     };
+
+    private static List<string> CheckDynamicUpdates(ProxyConfigEntry proxies)
+    {
+        List<string> problems = [];
+        new OpaqueConfig(proxies.Config, problems.Add, "Config").OptionalFlag(DynamicUpdates.Key);
+        return problems;
+    }
 
     private static IEnumerable<string> CheckHostnames(IEnumerable<string>? names) =>
         from name in names ?? []

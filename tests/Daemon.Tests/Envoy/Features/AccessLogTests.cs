@@ -62,6 +62,7 @@ public sealed class AccessLogTests : FeatureFixture
     [InlineData("%DURATION% %UPSTREAM_HOTS(x):3%", "", "%UPSTREAM_HOTS% is not")]
     [InlineData("%REQ%", "", "%REQ% needs an argument")]
     [InlineData("%DYNAMIC_METADATA()%", "", "%DYNAMIC_METADATA% needs an argument")]
+    [InlineData("%FILTER_STATE%", "", "%FILTER_STATE% needs an argument")]
     [InlineData("%DURATION:5%", "", "%DURATION% takes neither")]
     [InlineData("%RESPONSE_CODE(x)%", "", "%RESPONSE_CODE% takes neither")]
     [InlineData("100%", "", "lone percent sign")]
