@@ -45,6 +45,70 @@ public sealed partial class DataplaneTests
             Pem().Replace($"{ProtoDecoder.Decode(type.Message, resource.Encoded)}", "$1").Replace(domain, "td.consul");
     });
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public Task Reconnected_proxy_gets_endpoints_and_denials_while_the_CA_signs_nothing(bool isDeniedBefore) => VirtualCluster.RunAsync(1, async cluster =>
+    {
+        ClusterAgent server = (await cluster.StartServersAsync(1, s_flags))[0];
+        await RegisterSidecarAsync(server, "db", 1);
+        await RegisterSidecarAsync(server, "web", 1, """ "Upstreams":[{"DestinationName":"db","LocalBindPort":9000}], """);
+        await WriteIntentionAsync("allow");
+        using DeltaClient envoy = CreateEnvoy(server, "web-1", "root");
+        await envoy.FollowAsync();
+        (await server.Api.Put("/v1/connect/ca/configuration", """{"Provider":"consul","Config":{"CSRMaxPerSecond":0.01}}""")).Expect(200);
+        await server.KillAsync();
+        await server.StartAsync();
+        await cluster.UntilAsync(async () => (await server.Api.Get("/v1/agent/connect/ca/leaf/other")).Status == 200, "the CA's only turn");
+
+        TimeSpan start = cluster.Elapsed;
+        await RegisterSidecarAsync(server, "db", 2);
+        if (isDeniedBefore) await WriteIntentionAsync("deny");
+        envoy.Resume();
+        await envoy.FollowAsync(() => DeltaClient.GetPorts(envoy[DeltaClient.Endpoints].Values.Single()) is [1, 2]);
+        if (!isDeniedBefore)
+        {
+            await cluster.Delay(TimeSpan.FromSeconds(5));
+            await RegisterSidecarAsync(server, "db", 3);
+            await envoy.FollowAsync(() => DeltaClient.GetPorts(envoy[DeltaClient.Endpoints].Values.Single()) is [1, 2, 3]);
+            Assert.Equal(2, envoy[DeltaClient.Listeners].Count);
+            await WriteIntentionAsync("deny");
+        }
+
+        await envoy.FollowAsync(() => envoy[DeltaClient.Listeners].Count == 1);
+        Assert.InRange((cluster.Elapsed - start).TotalSeconds, 2, 10);
+        Assert.StartsWith("db:", envoy[DeltaClient.Listeners].Keys.Single(), StringComparison.Ordinal);
+        Assert.All(envoy.Updates.Where(static update => update.Type != DeltaClient.Endpoints), static update => Assert.Empty(update.Resources));
+
+        (await server.Api.Put("/v1/connect/ca/configuration", """{"Provider":"consul","Config":{"CSRMaxPerSecond":0}}""")).Expect(200);
+        await envoy.FollowAsync(() => envoy[DeltaClient.Listeners].Count == 2);
+
+        async Task WriteIntentionAsync(string action) => (await server.Api.Put(
+            "/v1/config", $$"""{"Kind":"service-intentions","Name":"web","Sources":[{"Name":"caller","Action":"{{action}}"}]}""")).Expect(200);
+    });
+
+    [Fact]
+    public Task One_of_three_servers_keeps_all_of_a_few_proxies_until_their_token_loses_its_role() => VirtualCluster.RunAsync(1, async cluster =>
+    {
+        ClusterAgent[] servers = await cluster.StartServersAsync(3, s_flags);
+        ClusterAgent server = await cluster.FindLeaderAsync(servers[0]);
+        JsonElement role = (await server.Api.Put("/v1/acl/role", """{"Name":"web","ServiceIdentities":[{"ServiceName":"web"}]}""")).Expect(200).Json;
+        string token = $"{(await server.Api.Put("/v1/acl/token", """{"Roles":[{"Name":"web"}]}""")).Expect(200).Json.GetProperty("SecretID")}";
+        for (int number = 1; number <= 4; number++) await RegisterSidecarAsync(server, "web", number);
+        DeltaClient[] proxies = [.. Enumerable.Range(1, 4).Select(number => CreateEnvoy(server, $"web-{number}", token))];
+        foreach (DeltaClient proxy in proxies) await proxy.FollowAsync();
+        await cluster.Delay(TimeSpan.FromSeconds(20));
+
+        TimeSpan start = cluster.Elapsed;
+        (await server.Api.Delete($"/v1/acl/role/{role.GetProperty("ID")}")).Expect(200);
+        foreach (DeltaClient proxy in proxies)
+        {
+            using (proxy) Assert.Equal("7: permission denied", await proxy.FollowToEndAsync());
+        }
+
+        Assert.InRange((cluster.Elapsed - start).TotalSeconds, 0, 0.2);
+    });
+
     [Fact]
     public Task Follower_that_catches_up_for_a_new_proxy_also_notices_a_deleted_token() => VirtualCluster.RunAsync(1, async cluster =>
     {
@@ -86,6 +150,18 @@ public sealed partial class DataplaneTests
         Assert.Contains("Started gRPC server", server.Log, StringComparison.Ordinal);
         Assert.Equal(key is null ? [] : [key], ExposedListener().Matches(server.Log).Select(static match => match.Groups[1].Value));
     });
+
+    private static DeltaClient CreateEnvoy(ClusterAgent server, string proxyId, string token) =>
+        new(new AdsTarget(new DnsEndPoint("server", Port)) { Token = token, Connect = cancellation => server.ConnectAsync(Port, cancellation) }, proxyId)
+        {
+            NodeName = Node,
+        };
+
+    private static async Task RegisterSidecarAsync(ClusterAgent server, string service, int number, string settings = "") =>
+        (await server.Api.Put("/v1/catalog/register", $$"""
+            {"Node":"{{Node}}","Address":"10.1.0.1","Service":{"Kind":"connect-proxy","ID":"{{service}}-{{number}}","Service":"{{service}}-proxy",
+             "Port":{{number}},"Proxy":{ {{settings}} "DestinationServiceName":"{{service}}"} } }
+            """)).Expect(200);
 
     private static async Task RepeatRecordedWritesAsync(ClusterAgent server)
     {

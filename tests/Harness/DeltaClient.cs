@@ -129,6 +129,15 @@ internal sealed class DeltaClient(AdsTarget target, string proxyId) : IDisposabl
         Updates.Clear();
     }
 
+    /// <summary>Reconnects like a running Envoy, which requests all its resources without waiting for a response.</summary>
+    public void Resume()
+    {
+        Reconnect();
+        Send(Clusters);
+        SubscribeToChildren(Clusters);
+        Send(Listeners);
+    }
+
     public void Dispose() => _call.Dispose();
 
     private byte[] EncodeNode() => Envoy is null ? Proto.Field(1, proxyId) :

@@ -43,6 +43,11 @@ internal sealed class DeliveryAuthorizer(ITokenResolver tokens, string datacente
         return isAnonymous ? await ResolveInTimeAsync("") : caller;
     }
 
+    /// <inheritdoc cref="ITokenResolver.WaitForChange"/>
+    public Task? WaitForChange(ResolvedToken? known, CancellationToken cancellation) =>
+        !tokens.IsEnabled ? Task.Delay(Timeout.InfiniteTimeSpan, time, cancellation)
+        : known is null ? null : tokens.WaitForChange(known, cancellation);
+
     private async ValueTask<ResolvedToken?> ResolveInTimeAsync(string secret)
     {
         ValueTask<ResolvedToken> resolving = tokens.ResolveAsync(secret);

@@ -17,6 +17,12 @@ internal interface ITokenResolver
 
     /// <summary>Returns the last result that the servers gave for a secret, however old it is. Null if there is none.</summary>
     ResolvedToken? FindLastKnown(string secret) => null;
+
+    /// <summary>
+    /// Returns a task that completes when a resolved token may have changed or expired, or when it is cancelled. Returns null if the
+    /// resolver is not notified of such changes, so that the caller must poll.
+    /// </summary>
+    Task? WaitForChange(ResolvedToken known, CancellationToken cancellation) => null;
 }
 
 internal static class TokenResolvers

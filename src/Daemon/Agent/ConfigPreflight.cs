@@ -23,7 +23,8 @@ internal sealed record ConfigPreflight(IReadOnlyList<string> Errors, IReadOnlyLi
         List<ServiceDefinition> services = WithSidecars(config, errors, warnings);
         errors.AddRange(ServiceRegistration.FindErrors(services, config.CheckDefinitions));
         warnings.AddRange(ServiceRegistration.FindWarnings(services, config.CheckDefinitions));
-        if (config.Server.Enabled && InitialCaConfiguration.Validate(config.Connect, config.ApiVersion) is { } ca)
+        bool isPrimary = config.Node.PrimaryDatacenter.Length == 0 || config.Node.PrimaryDatacenter == config.Node.Datacenter;
+        if (config.Server.Enabled && InitialCaConfiguration.Validate(config.Connect, config.ApiVersion, isPrimary) is { } ca)
         {
             // Consul validates ca_config only when ca_provider is set.
             (config.Connect.CaProvider.Length > 0 ? errors : warnings).Add($"connect.ca_config: {ca}");

@@ -100,7 +100,8 @@ internal sealed class SnapshotCompatibility
                 + $"{CaProviders.Supported} with \"consul connect ca set-config\", then save a new snapshot";
         }
 
-        return CaProviders.ValidateSettings(ca) is { } invalid
+        // A snapshot does not say whether its datacenter is the primary one.
+        return CaProviders.ValidateSettings(ca, isPrimary: false) is { } invalid
             ? $"{Effect}: {invalid}; first correct that with \"consul connect ca set-config\", then save a new snapshot" : null;
     }
 

@@ -25,7 +25,8 @@ internal sealed class GrpcHost(AgentConfig config, TimerWheel timers, IMetrics m
     /// <param name="rejectsSubscribers">Whether to close the connections of Consul.Fast agents, because streaming is disabled.</param>
     /// <param name="isBulk">Whether the connection regularly carries large replies, so that throughput matters more than memory.</param>
     public async Task ServeAsync(
-        TcpConnection connection, GrpcRouter methods, int streamsMax, bool rejectsSubscribers = false, bool isBulk = false)
+        TcpConnection connection, GrpcRouter methods, int streamsMax, bool rejectsSubscribers = false, bool isBulk = false,
+        Http2KeepAlive? keepAlive = null)
     {
         Greeting greeting = await TakePrefaceAsync(connection.Input, rejectsSubscribers);
         if (greeting == Greeting.Invalid) GrpcLog.NoHttp2(logger, connection.RemoteEndPoint);
@@ -36,6 +37,7 @@ internal sealed class GrpcHost(AgentConfig config, TimerWheel timers, IMetrics m
         using var served = new Http2Connection(connection.Stream, connection.Input, service, timers)
         {
             StreamsMax = streamsMax,
+            KeepAlive = keepAlive ?? Http2KeepAlive.Default,
             RemoteEndPoint = connection.RemoteEndPoint,
             WritesSmallBlocks = !isBulk && connection.Tls is not null,
         };

@@ -5,6 +5,7 @@ using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Files;
 using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Net.Http2;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Net.Tls;
 using Consul.Fast.Net.Transport;
@@ -123,7 +124,8 @@ internal sealed class GrpcPorts(AgentConfig config, GrpcHost host, TimerWheel ti
     {
         return new SingleProtocolServer(
             connection => IsOfPeer(connection.Tls!.SelectedName)
-                ? host.ServeAsync(connection, peers.Methods, PeerStreamsMax) : host.ServeAsync(connection, Methods, StreamsMax),
+                ? host.ServeAsync(connection, peers.Methods, PeerStreamsMax, keepAlive: Http2KeepAlive.ForPeers)
+                : host.ServeAsync(connection, Methods, StreamsMax),
             () => new TlsHandshake(name => IsOfPeer(name) ? peers.CreateHandshakeAsync(name) : new(handshake!())),
             config.Limits.RpcHandshakeTimeout, timers, logger);
 

@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Agent;
+using Consul.Fast.Daemon.Agent.Certificates;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Grpc;
 using Consul.Fast.Daemon.Role;
@@ -18,7 +19,7 @@ internal sealed class AgentXds : IDisposable
     private readonly AgentProcessContext _context;
     private readonly AgentCaches _caches;
     private readonly TokenStore _tokens;
-    private readonly (IProxyCatalog Proxies, MeshWatcher Mesh)? _catalog;
+    private readonly (IProxyCatalog Proxies, MeshWatcher Mesh, SigningQueue Signings)? _catalog;
 
     /// <param name="catalog">Null on a client agent.</param>
     public AgentXds(AgentProcessContext context, AgentCaches caches, LocalAgent agent, TokenStore tokens, IProxyCatalog? catalog)
@@ -27,7 +28,10 @@ internal sealed class AgentXds : IDisposable
         AgentConfig config = context.Config;
         Mesh = CreateWatcher(new MeshSources(caches.Cache, caches.Views, caches.Leaves, agent, tokens));
         if (catalog is not null)
-            _catalog = (catalog, CreateWatcher(new CatalogSources(catalog, caches.Cache, caches.Views, config.Node.Datacenter)));
+        {
+            var sources = new CatalogSources(catalog, caches.Cache, caches.Views, config.Node.Datacenter);
+            _catalog = (catalog, CreateWatcher(sources), sources.Signings);
+        }
 
         MeshWatcher CreateWatcher(IMeshSources sources) =>
             new(MeshAgents.From(config), sources, context.Time, context.Logging.CreateLogger("agent.proxycfg"));
@@ -52,8 +56,8 @@ internal sealed class AgentXds : IDisposable
 
     /// <summary>On the server's own node, only the agent's registrations count: anti-entropy removes any other from the catalog.</summary>
     private IProxyOrigin FindOrigin(AdsStream stream, AdsNode node) =>
-        _catalog is var (proxies, mesh) && node.NodeName.Length > 0
+        _catalog is var (proxies, mesh, signings) && node.NodeName.Length > 0
         && !node.NodeName.Equals(_context.Config.Node.Name, StringComparison.OrdinalIgnoreCase)
-            ? new CatalogProxyOrigin(stream, mesh, proxies, new CatalogProxyName(node.NodeName, node.Id))
+            ? new CatalogProxyOrigin(stream, mesh, proxies, signings, new CatalogProxyName(node.NodeName, node.Id))
             : new LocalProxyOrigin(stream, Mesh, node.Id);
 }

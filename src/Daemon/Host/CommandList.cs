@@ -128,6 +128,7 @@ internal static class CommandList
         new PeeringGenerateTokenCommand(),
         new PeeringListCommand(),
         new PeeringReadCommand(),
+        new PeeringResumeCommand(),
     ];
 
     private static IReadOnlyList<ICommand> Services() =>

@@ -113,7 +113,7 @@ internal sealed class Connection : IDisposable
             }
 
             if (proxy.Scheme == "socks5") await Tunnel.OpenSocksAsync(Stream, route, deadline.Token).ConfigureAwait(false);
-            else if (route.IsTunnel) await Tunnel.OpenAsync(Stream, route, deadline.Token).ConfigureAwait(false);
+            else if (route.IsTunnel) await Tunnel.OpenAsync(Stream, route, "Consul Health Check", deadline.Token).ConfigureAwait(false);
         }
 
         if (route.Tls is not null) Stream = await route.Tls.HandshakeAsync(Stream, route.Host, deadline).ConfigureAwait(false);

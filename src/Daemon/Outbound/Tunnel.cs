@@ -25,11 +25,11 @@ internal static class Tunnel
         "connection refused", "TTL expired", "command not supported", "address type not supported",
     ];
 
-    public static async Task OpenAsync(Stream stream, Route route, CancellationToken deadline)
+    public static async Task OpenAsync(Stream stream, Route route, string userAgent, CancellationToken deadline)
     {
         string target = route.Host.Contains(':', StringComparison.Ordinal) ? $"[{route.Host}]:{route.Port}" : $"{route.Host}:{route.Port}";
         string credentials = route.Proxy?.Credentials is { } own ? $"Proxy-Authorization: {own}\r\n" : "";
-        string request = $"CONNECT {target} HTTP/1.1\r\nHost: {target}\r\nUser-Agent: Consul Health Check\r\n{credentials}\r\n";
+        string request = $"CONNECT {target} HTTP/1.1\r\nHost: {target}\r\nUser-Agent: {userAgent}\r\n{credentials}\r\n";
         await stream.WriteAsync(Encoding.UTF8.GetBytes(request), deadline).ConfigureAwait(false);
 
         string response = await ReadResponseAsync(stream, deadline).ConfigureAwait(false);

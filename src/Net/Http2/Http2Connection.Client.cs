@@ -25,6 +25,7 @@ public sealed partial class Http2Connection
         {
             RemoteEndPoint = connection.RemoteEndPoint,
             StreamsMax = 1,
+            KeepAlive = Http2KeepAlive.ForPeers,
             _lastId = 1,
         };
         client._control.Write(Preface);

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Text;
 
 namespace Consul.Fast.Net.Http2;
 
@@ -38,6 +39,9 @@ public sealed partial class Http2Connection
     private int _lastId;
     private int _receiveWindow = ReceiveWindow;
     private int _credit;
+
+    /// <summary>What the largest grown stream has added to the connection's receive window.</summary>
+    private int _grownWindow;
     private volatile bool _hasReceived;
     private bool _hasSettings;
 
@@ -79,7 +83,8 @@ public sealed partial class Http2Connection
             Http2FrameType.PushPromise => Wrong("PUSH_PROMISE from a client"),
             Http2FrameType.Ping => TakePing(header, payload),
             Http2FrameType.WindowUpdate => TakeWindowUpdate(header, payload),
-            // Ignore GOAWAY, which only means that no more requests will come, and unknown frame types.
+            Http2FrameType.GoAway => TakeGoAway(payload),
+            // Unknown frame types must be ignored.
             _ => null,
         };
     }
@@ -181,8 +186,8 @@ public sealed partial class Http2Connection
     {
         if (header.Stream == 0 || header.Stream > _lastId) return Wrong($"DATA on idle stream {header.Stream}");
         if (!TryUnpad(header, ref payload)) return Wrong("padding exceeds the frame length");
-        _receiveWindow -= header.Length;
-        if (_receiveWindow < 0) return new Http2ConnectionError(Http2Error.FlowControl, "DATA exceeds the flow-control window");
+        if (Interlocked.Add(ref _receiveWindow, -header.Length) < 0)
+            return new Http2ConnectionError(Http2Error.FlowControl, "DATA exceeds the flow-control window");
         Http2Stream? stream = Find(header.Stream);
         if (stream is null || stream.HasResponse)
         {
@@ -208,7 +213,7 @@ public sealed partial class Http2Connection
         lock (_gate)
         {
             stream.WindowUsed += header.Length;
-            fits = stream.WindowUsed <= StreamReceiveWindow;
+            fits = stream.WindowUsed <= stream.ReceiveWindow;
             if (fits) stream.AddBody(payload);
         }
 
@@ -234,6 +239,29 @@ public sealed partial class Http2Connection
         return body;
     }
 
+    /// <inheritdoc cref="Http2Stream.GrowReceiveWindow"/>
+    internal void GrowReceiveWindow(Http2Stream stream, int size)
+    {
+        lock (_gate)
+        {
+            int more = size - stream.ReceiveWindow;
+            if (more <= 0 || stream.IsClosed) return;
+
+            // A client's stream does not exist until its headers are sent.
+            if (stream == _request) QueueHead(stream);
+            stream.ReceiveWindow = size;
+            QueueWindowUpdate(stream.Id, more);
+            if (size > _grownWindow)
+            {
+                Interlocked.Add(ref _receiveWindow, size - _grownWindow);
+                QueueWindowUpdate(0, size - _grownWindow);
+                _grownWindow = size;
+            }
+        }
+
+        Flush();
+    }
+
     /// <summary>Handles the end of a request.</summary>
     private void TakeEnd(Http2Stream stream)
     {
@@ -257,6 +285,17 @@ public sealed partial class Http2Connection
         if (!stream.HasResponse) Credit(stream.Body.Length);
         lock (_gate) Remove(stream);
         stream.AbortSource?.Cancel();
+        return null;
+    }
+
+    /// <summary>Open streams continue, so the reason only matters once the connection ends.</summary>
+    private Http2ConnectionError? TakeGoAway(ReadOnlySpan<byte> payload)
+    {
+        const int FixedBytes = 2 * sizeof(int), TextBytesMax = 256;
+        if (payload.Length < FixedBytes) return null;
+        var code = (Http2Error)BinaryPrimitives.ReadInt32BigEndian(payload[sizeof(int)..]);
+        string text = Encoding.UTF8.GetString(payload[FixedBytes..Math.Min(payload.Length, FixedBytes + TextBytesMax)]);
+        EndReason = $"the peer sent GOAWAY with error code {code}{(text.Length > 0 ? ": " + text : "")}";
         return null;
     }
 
@@ -334,7 +373,7 @@ public sealed partial class Http2Connection
         _credit += count;
         if (_credit < ReceiveWindow / 2) return;
         QueueWindowUpdate(0, _credit);
-        _receiveWindow += _credit;
+        Interlocked.Add(ref _receiveWindow, _credit);
         _credit = 0;
     }
 }

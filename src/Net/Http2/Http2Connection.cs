@@ -56,11 +56,14 @@ public sealed partial class Http2Connection : TimerEntry, IThreadPoolWorkItem, I
     /// </summary>
     public bool WritesSmallBlocks { get; init; }
 
-    /// <summary>Idle time after which the peer is pinged. Agents send their own pings more often than this.</summary>
-    public TimeSpan SilenceMax { get; init; } = TimeSpan.FromMinutes(1);
+    public Http2KeepAlive KeepAlive { get; init; } = Http2KeepAlive.Default;
 
-    /// <summary>How long to wait for a reply to the ping.</summary>
-    public TimeSpan PingTimeout { get; init; } = TimeSpan.FromSeconds(20);
+    /// <summary>Why the connection has ended or is about to: a GOAWAY, a protocol error or a missing ping reply. Otherwise null.</summary>
+    public string? EndReason
+    {
+        get => Volatile.Read(ref field);
+        private set => Volatile.Write(ref field, value);
+    }
 
     /// <summary>Number of open streams.</summary>
     internal int StreamCount
@@ -76,7 +79,7 @@ public sealed partial class Http2Connection : TimerEntry, IThreadPoolWorkItem, I
     public async Task<string?> RunAsync()
     {
         Greet();
-        _timers.Schedule(this, SilenceMax);
+        _timers.Schedule(this, KeepAlive.Interval);
         Http2ConnectionError? error = null;
         try
         {
@@ -96,6 +99,7 @@ public sealed partial class Http2Connection : TimerEntry, IThreadPoolWorkItem, I
         }
 
         if (error is { } wrong) SayGoodbye(wrong);
+        EndReason ??= _isSilent ? "no reply to a keepalive ping" : error?.Text;
         Finish();
         await EndWritingAsync();
         return error?.Text;
@@ -120,13 +124,13 @@ public sealed partial class Http2Connection : TimerEntry, IThreadPoolWorkItem, I
         if (_hasReceived)
         {
             (_hasReceived, _isPingPending) = (false, false);
-            _timers.Schedule(this, SilenceMax);
+            _timers.Schedule(this, KeepAlive.Interval);
             return;
         }
 
         _isSilent = _isPingPending;
         _isPingPending = true;
-        if (!_isSilent) _timers.Schedule(this, PingTimeout);
+        if (!_isSilent) _timers.Schedule(this, KeepAlive.Timeout);
         ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
     }
 

@@ -27,6 +27,9 @@ public sealed class Http2Stream : IValueTaskSource<bool>
     /// <inheritdoc cref="Http2Connection.RemoteEndPoint"/>
     public IPEndPoint? RemoteEndPoint => _connection.RemoteEndPoint;
 
+    /// <inheritdoc cref="Http2Connection.EndReason"/>
+    public string? EndReason => _connection.EndReason;
+
     /// <summary>Response headers that replace the service's own; empty for those. Must be set before the first write.</summary>
     public ReadOnlyMemory<byte> ResponseHead { get; set; }
 
@@ -50,6 +53,8 @@ public sealed class Http2Stream : IValueTaskSource<bool>
 
     /// <summary>The bytes that a bidirectional stream has received since its last WINDOW_UPDATE.</summary>
     internal int WindowUsed { get; set; }
+
+    internal int ReceiveWindow { get; set; } = Http2Connection.StreamReceiveWindow;
 
     /// <summary>True once the peer has finished sending the request.</summary>
     internal bool IsRequestOver { get; set; }
@@ -84,6 +89,9 @@ public sealed class Http2Stream : IValueTaskSource<bool>
     /// </summary>
     /// <param name="isLast">Whether the request ends with this data.</param>
     public ReadOnlyMemory<byte> TakeBody(out bool isLast) => _connection.TakeBody(this, out isLast);
+
+    /// <summary>Lets the peer send this many bytes ahead of <see cref="TakeBody"/>. Only for an authenticated peer.</summary>
+    public void GrowReceiveWindow(int size) => _connection.GrowReceiveWindow(this, size);
 
     /// <summary>
     /// Sends part of the response. The memory must not change until the task completes, once the data has been framed. A stream whose peer

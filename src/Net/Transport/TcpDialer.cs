@@ -51,7 +51,10 @@ public sealed class TcpDialer(TlsContext? tls = null, IPAddress? source = null, 
         ConnectAsync(endPoint, datacenter: "", mode: null, poller: null, cancellation);
 
     /// <summary>Connects with a TLS handshake of the caller's and without a mode byte, for protocols that have their own port.</summary>
-    public async ValueTask<DialResult> DialTlsAsync(IPEndPoint endPoint, TlsHandshake handshake, CancellationToken cancellation)
+    /// <param name="openTunnel">Runs before the handshake, if the end point is a proxy. Returns its error or null.</param>
+    public async ValueTask<DialResult> DialTlsAsync(
+        IPEndPoint endPoint, TlsHandshake handshake, Func<Stream, CancellationToken, Task<string?>>? openTunnel,
+        CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(endPoint);
         ArgumentNullException.ThrowIfNull(handshake);
@@ -61,7 +64,14 @@ public sealed class TcpDialer(TlsContext? tls = null, IPAddress? source = null, 
         {
             socket = await Network.ConnectAsync(endPoint, source, limit.Token);
             limit.CancelAfter(Timeout);
-            TlsOutcome outcome = await handshake.RunAsync(socket.OpenStream(forTls: true), limit.Token);
+            Stream stream = socket.OpenStream(forTls: true);
+            if (openTunnel is not null && await openTunnel(stream, limit.Token) is { } rejection)
+            {
+                await stream.DisposeAsync();
+                return new DialResult(null, Prefix(endPoint) + rejection);
+            }
+
+            TlsOutcome outcome = await handshake.RunAsync(stream, limit.Token);
             return outcome.Stream is null ? new DialResult(null, Prefix(endPoint) + outcome.Failure)
                 : new DialResult(new TcpConnection(outcome.Stream, socket, outcome.Info, _pool), null);
         }

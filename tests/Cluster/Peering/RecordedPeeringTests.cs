@@ -39,6 +39,10 @@ public sealed partial class RecordedPeeringTests
         ClusterAgent host = cluster.Add("east", IPAddress.Parse("127.0.171.2"), "-hcl=ports { grpc_tls = 9503 }");
         PeeredServer east = (await PeeredServer.StartAsync(cluster, "east", [host]))[0];
         await RestoreAsync(east);
+        await west.WriteAsync("PUT", "/v1/operator/peering-resume/east");
+        await cluster.UntilAsync(
+            async () => (await west.Api.Get("/v1/operator/peering-health")).Text.Contains("the acceptor has paused", StringComparison.Ordinal), "the rejection");
+        await east.WriteAsync("PUT", "/v1/operator/peering-resume/west");
         await cluster.UntilAsync(
             async () => await west.ReadStateAsync() == "ACTIVE" && await east.ReadStateAsync() == "ACTIVE", "the stream");
         Assert.Equal(RecordedClusters.PeeringId, (string?)(await east.ReadPeeringAsync())["ID"]);

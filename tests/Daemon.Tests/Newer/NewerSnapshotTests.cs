@@ -76,14 +76,14 @@ public sealed class NewerSnapshotTests : IDisposable
         Assert.Contains(CaError, error.Message, StringComparison.Ordinal);
 
         static Task<InitialSnapshot> OpenAsync(string path) =>
-            InitialSnapshot.OpenAsync(path, Path.GetTempPath(), maxStateLevel: null, CancellationToken.None);
+            InitialSnapshot.OpenAsync(path, Path.GetTempPath(), maxStateLevel: null, resumesPeerings: false, CancellationToken.None);
     }
 
     [Fact]
     public async Task Restore_at_start_omits_the_peerings_that_max_state_level_excludes()
     {
         using InitialSnapshot snapshot =
-            await InitialSnapshot.OpenAsync(GetPath("full.snap"), Path.GetTempPath(), maxStateLevel: 1, CancellationToken.None);
+            await InitialSnapshot.OpenAsync(GetPath("full.snap"), Path.GetTempPath(), maxStateLevel: 1, resumesPeerings: false, CancellationToken.None);
         Assert.Equal((1, false), (snapshot.Content.Level, snapshot.UsesPeering));
         Assert.Contains("the snapshot is restored without its peerings: max_state_level is 1", snapshot.Warnings);
     }

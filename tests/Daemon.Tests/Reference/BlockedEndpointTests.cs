@@ -32,6 +32,9 @@ public sealed class BlockedEndpointTests(DeclaredRoutes declared) : IClassFixtur
     [InlineData("/v1/health", "/v1/stream/health/service/web", 403)]
     [InlineData("/v1/health/service/db", "/v1/stream/health/service/web", 200)]
     [InlineData("/v1/kv", "/v1/stream/health/service/web", 200)]
+    [InlineData("/v1/peering", "/v1/operator/peering-health", 403)]
+    [InlineData("/v1/peerings", "/v1/operator/peering-health", 403)]
+    [InlineData("/v1/peering/", "/v1/operator/peering-resume/east", 403)]
     [InlineData("/v1/stream", "/v1/stream/kv/a", 403)]
     [InlineData("/v1/stream", "/v1/kv-history/a", 200)]
     public async Task Prefix_blocks_the_newer_routes_to_the_same_data(string blocked, string target, int status)

@@ -84,6 +84,8 @@ public sealed class RouteDeclarationTests(DeclaredRoutes declared) : IClassFixtu
         /v1/operator/raft/recover blocked-with:/v1/operator/raft/peer
         /v1/operator/raft/transfer-leader unsafe-to-retry
         /v1/operator/servers blocked-with:/v1/operator/raft/configuration
+        /v1/operator/peering-health blocked-with:/v1/peering/,/v1/peerings
+        /v1/operator/peering-resume/ blocked-with:/v1/peering/
         /v1/peering/establish unsafe-to-retry
         /v1/peering/token unsafe-to-retry
         /v1/query/ argument:Query

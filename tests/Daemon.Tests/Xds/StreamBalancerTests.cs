@@ -10,13 +10,12 @@ public sealed class StreamBalancerTests
     private readonly FakeTimeProvider _time = new();
 
     [Theory]
-    [InlineData(8, 2, 5, 1)]
-    [InlineData(10, 1, 11, 1)]
-    [InlineData(1, 0, 2, 1)]
-    [InlineData(1024, 3, 376, 3)]
-    [InlineData(5000, 3, 1834, 10)]
-    public void Share_follows_the_proxies_and_servers(int proxies, int servers, int limit, int drainsPerSecond) =>
-        Assert.Equal(new StreamShare(limit, drainsPerSecond), StreamShare.Divide(proxies, servers));
+    [InlineData(8, 3, 256, 256, 1)]
+    [InlineData(300, 0, 330, 330, 1)]
+    [InlineData(1024, 3, 376, 564, 3)]
+    [InlineData(5000, 3, 1834, 2750, 10)]
+    public void Share_follows_the_proxies_and_servers(int proxies, int servers, int limit, int admissionLimit, int drainsPerSecond) =>
+        Assert.Equal(new StreamShare(limit, admissionLimit, drainsPerSecond), StreamShare.Divide(proxies, servers));
 
     [Fact]
     public void Streams_above_a_lower_limit_drain_gradually_and_an_idle_server_measures_nothing()
@@ -33,8 +32,9 @@ public sealed class StreamBalancerTests
             Assert.Equal(expected, drained);
         }
 
+        IDisposable admitted = balancer.TryAdd(() => drained++)!;
         Assert.Null(balancer.TryAdd(() => drained++));
-        foreach (IDisposable slot in slots) slot.Dispose();
+        foreach (IDisposable slot in slots.Append(admitted)) slot.Dispose();
         measured = 0;
         _time.Advance(s_second * 10);
         Assert.Equal(0, measured);
@@ -43,7 +43,7 @@ public sealed class StreamBalancerTests
         StreamShare Measure()
         {
             measured++;
-            return StreamShare.Divide(8, servers);
+            return servers == 1 ? new StreamShare(9, 9, 1) : new StreamShare(5, 6, 1);
         }
     }
 

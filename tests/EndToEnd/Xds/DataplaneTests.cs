@@ -247,10 +247,10 @@ public sealed class DataplaneTests(DataplaneCluster cluster) : IClassFixture<Dat
         const string Full = "8: this server has too many xDS streams open, please try another";
         int[] ports = [Ports.Free(), Ports.Free()];
         using ServerGroup group = await ServerGroup.FoundAsync(1, Config(ports[0]));
-        for (int i = 0; i < 4; i++) await DataplaneCluster.RegisterAsync(group.Running[0], "web", i);
+        const int AboveTheMinimum = 257;
+        for (int i = 0; i < AboveTheMinimum; i++) await DataplaneCluster.RegisterAsync(group.Running[0], "web", i);
         Assert.Contains("consul-virtual", (await group.Running[0].Api.Get("/v1/catalog/connect/web")).Text, StringComparison.Ordinal);
-        using DeltaClient a = Connect(0, 0), b = Connect(0, 1), c = Connect(0, 2), d = Connect(0, 3);
-        DeltaClient[] proxies = [a, b, c, d];
+        DeltaClient[] proxies = [.. Enumerable.Range(0, AboveTheMinimum).Select(number => Connect(0, number))];
         await Task.WhenAll(proxies.Select(static proxy => proxy.FollowAsync()));
 
         using var grpc = new GrpcClient(ports[0]);
@@ -260,13 +260,13 @@ public sealed class DataplaneTests(DataplaneCluster cluster) : IClassFixture<Dat
         Assert.Equal(2, Proto.Find((await GrpcClient.NextAsync(servers))!, 1).Count());
         Assert.Equal(Full, await await Task.WhenAny(proxies.Select(static proxy => proxy.FollowToEndAsync())));
 
-        using DeltaClient rejected = Connect(0, 0), moved = Connect(1, 0);
-        Assert.Equal(Full, await rejected.FollowToEndAsync());
+        using DeltaClient moved = Connect(1, 0);
         await moved.FollowAsync();
+        foreach (DeltaClient proxy in proxies) proxy.Dispose();
 
         DeltaClient Connect(int server, int number) => new(new AdsTarget(ports[server]), $"web-{number}") { NodeName = DataplaneCluster.Node };
 
-        static string Config(int port) => $$""" "connect":{"enabled":true},"xds":{"update_max_per_second":20},"ports":{"grpc":{{port}}} """;
+        static string Config(int port) => $$""" "connect":{"enabled":true},"xds":{"update_max_per_second":500},"ports":{"grpc":{{port}}} """;
     }
 
     private static string Upstream(string service, int port) => $$""","Upstreams":[{"DestinationName":"{{service}}","LocalBindPort":{{port}}}]""";

@@ -45,6 +45,27 @@ public sealed class BidirectionalStreamTests : IDisposable
     }
 
     [Fact]
+    public async Task Grown_window_admits_more_than_the_first_window_of_the_connection()
+    {
+        const int Windows = 32;
+        Http2Stream stream = await OpenAsync(1);
+        stream.GrowReceiveWindow(Windows * Http2Connection.StreamReceiveWindow);
+        Assert.EndsWith("WindowUpdate 1 003e0000 | WindowUpdate 0 00400000", await _server.ReadAsync("WindowUpdate 0 0040"), StringComparison.OrdinalIgnoreCase);
+        for (int i = 0; i < Windows; i++) FillWindow(1);
+        Assert.DoesNotContain("Reset", await PingAsync(), StringComparison.Ordinal);
+        Assert.Equal(Windows * Http2Connection.StreamReceiveWindow, stream.TakeBody(out _).Length);
+    }
+
+    [Fact]
+    public async Task Reason_of_a_GOAWAY_is_retained()
+    {
+        Http2Stream stream = await OpenAsync(1);
+        _server.Send(Frame(Http2FrameType.GoAway, 0, 0, [.. Number(1), .. Number(11), .. "too_many_pings"u8]));
+        await PingAsync();
+        Assert.Equal("the peer sent GOAWAY with error code EnhanceYourCalm: too_many_pings", stream.EndReason);
+    }
+
+    [Fact]
     public async Task Streams_that_are_not_read_do_not_exhaust_the_connection_window()
     {
         for (int id = 1; id < 40; id += 2)

@@ -28,7 +28,7 @@ internal sealed class ServerUnderTest : IHttp2Service, IDisposable
         _duplex = new MemoryDuplex(capacity: capacity);
         Connection = silence is not { } limit
             ? new Http2Connection(_duplex.Left, _duplex.Left.Input, this, _timers) { WritesSmallBlocks = writesSmallBlocks }
-            : new Http2Connection(_duplex.Left, _duplex.Left.Input, this, _timers) { SilenceMax = limit, PingTimeout = limit };
+            : new Http2Connection(_duplex.Left, _duplex.Left.Input, this, _timers) { KeepAlive = new(limit, limit) };
         Ended = Connection.RunAsync();
     }
 

@@ -37,7 +37,7 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
     public TimeSpan Retention { get; init; } = TimeSpan.FromHours(72);
 
     /// <summary>Limits the signing requests in flight; null for no limit.</summary>
-    public SemaphoreSlim? SigningSlots { get; init; }
+    public SigningQueue? Signings { get; init; }
 
     public ILogger Logger { get; init; } = NullLogger.Instance;
 
@@ -165,7 +165,7 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
         SpiffeId id = request.IsMeshGateway ? new SpiffeMeshGateway(trustDomain, requested)
             : request.Node.Length > 0 ? new SpiffeAgent(trustDomain, requested, request.Node)
             : new SpiffeService(trustDomain, requested, request.Service);
-        if (SigningSlots is not null) await SigningSlots.WaitAsync();
+        if (Signings is not null) await Signings.EnterAsync(request.Service);
         try
         {
             using SigningKey key = SigningKey.Create();
@@ -190,7 +190,7 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
         }
         finally
         {
-            SigningSlots?.Release();
+            Signings?.Leave();
         }
     }
 

@@ -34,7 +34,8 @@ internal sealed class AgentDiagnosis(DoctorClient client, Diagnosis diagnosis, R
 
     /// <summary>Returns whether the agent's Raft data or keyring takes precedence over a setting, even after a restart.</summary>
     private static bool IsSuperseded(string key, AgentInfo agent) =>
-        key is "restore" or "initial_state_level" || key.StartsWith("acl.initial_tokens.", StringComparison.Ordinal)
+        key is "restore" or "restore_resumes_peerings" or "initial_state_level"
+        || key.StartsWith("acl.initial_tokens.", StringComparison.Ordinal)
         || (key == "encrypt" && agent is { HasGossipKey: true, JoinError: "" });
 
     private void ReportChange(string key, string node)

@@ -59,6 +59,10 @@ internal sealed class MeshDiagnosis(DoctorClient client, Diagnosis diagnosis, Re
         string? inactive = ConfigEntryLevels.IsNewerKind(kind) ? InactiveSettings.DescribeKind(kind, name)
             : decoded is null ? null : InactiveSettings.Describe(decoded);
         if (inactive is not null) yield return new Finding(Areas.Settings, Severity.Advisory, inactive, remedy);
+        // The remedy of other findings would print the key.
+        if (kind == ConfigEntryKinds.InlineCertificate)
+            yield return new Finding(Areas.Settings, Severity.Advisory, GatewayKeyWarning.Format(name), "");
+
         if (ProxySettingsRules.IsPermissive(decoded))
         {
             string risk = $"{kind} {name} sets MutualTLSMode to permissive, so transparent proxies accept plaintext without intentions";

@@ -47,6 +47,12 @@ internal sealed class PeeringDiagnosis(DoctorClient client, Diagnosis diagnosis,
                 Areas.Peering, $"{subject}: {peer.Problem}{lastError}. Connect it with a new token, or delete it",
                 suggestsDeletion ? remedies.FormatForAgent("peering delete", $"-name={ShellText.Quote(peer.Name)}") : "");
         }
+        else if (peer.IsPaused)
+        {
+            diagnosis.AddWarning(
+                Areas.Peering, $"{subject}: {peer.Problem}. Resume it only if that cluster no longer runs",
+                client.IsLocalDatacenter ? remedies.FormatForAgent("peering resume", $"-name={ShellText.Quote(peer.Name)}") : "");
+        }
         else if (peer.Problem.Length > 0)
         {
             diagnosis.AddWarning(Areas.Peering, $"{subject}: {peer.Problem}{lastError}", remedies.FormatCurl(HealthPath));
@@ -99,6 +105,8 @@ internal sealed class PeeringDiagnosis(DoctorClient client, Diagnosis diagnosis,
         public string Problem { get; } = health.Text("Problem");
 
         public bool NeedsNewToken { get; } = health.Flag("NeedsNewToken");
+
+        public bool IsPaused { get; } = health.Flag("Paused");
 
         public bool IsThrottled { get; } = health.Flag("Throttled");
 

@@ -47,6 +47,9 @@ internal static class BootstrapText
     public static string FormatRebuild(int voters) => FormatExpect(voters) + $"""
         restore = "{ConfigDirectoryPaths.Prefix}{HostDirectory.SnapshotFile}"
 
+        # Set this to false in a rehearsal, which would otherwise take over the peerings of the running cluster.
+        restore_resumes_peerings = true
+
         """;
 
     private static string FormatExpect(int voters) => $"""

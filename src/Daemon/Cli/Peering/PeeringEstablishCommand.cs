@@ -35,7 +35,7 @@ internal sealed class PeeringEstablishCommand : PeeringCommand
     {
         if (_token.Value.Length == 0) return context.Fail("Missing the required -peering-token flag");
         (string token, string? unread) = await TextInput.ReadStringAsync(_token.Value, context);
-        if (unread is not null) return context.Fail($"Error reading the peering token: {unread}");
+        if (unread is not null) return context.Fail($"Error reading the peering token: {HideToken(unread)}");
         var request = new PeeringEstablishRequest { PeerName = PeerName, PeeringToken = token.Trim(), Meta = ToMeta(_meta) };
         using var body = new ByteArrayContent(JsonBytes.Encode(writer => RecordJson.Write(writer, request)));
         Reply reply = await client.SendAsync(HttpMethod.Post, "/v1/peering/establish", query: null, body);
@@ -43,4 +43,8 @@ internal sealed class PeeringEstablishCommand : PeeringCommand
         context.Out.WriteLine($"Successfully established peering connection with {PeerName}");
         return ExitCode.Success;
     }
+
+    /// <summary>A file error quotes the name after the @, which may be the token itself. Every token is JSON in Base64.</summary>
+    private string HideToken(string error) => _token.Value.Contains("eyJ", StringComparison.Ordinal)
+        ? "@ must be followed by a file name; pass the token itself without @" : error;
 }

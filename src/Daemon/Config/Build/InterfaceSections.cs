@@ -115,6 +115,7 @@ internal static class InterfaceSections
             MaxInstances = Read(PeeringLimits.InstancesKey),
             MaxImportSize = Read(PeeringLimits.ImportSizeKey),
             ImportRate = Read(PeeringLimits.ImportRateKey),
+            MaxHeapPercent = Read(PeeringLimits.HeapPercentKey, max: 100),
         };
 
         int Read(string key, int max = int.MaxValue) => reader.Long(key) is var value && value > 0 && value <= max

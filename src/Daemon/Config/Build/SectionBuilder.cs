@@ -46,6 +46,7 @@ internal sealed class SectionBuilder(ConfigReader reader, ConfigEnvironment envi
         BootstrapExpect = reader.Int("bootstrap_expect"),
         ReadReplica = reader.Flag("read_replica") && reader.Flag("server"),
         Restore = reader.Text("restore"),
+        RestoreResumesPeerings = reader.Flag("restore_resumes_peerings"),
         InitialStateLevel = ReadInitialStateLevel(),
         MaxStateLevel = ReadMaxStateLevel(),
         SessionTtlMin = PositiveDuration("session_ttl_min"),

@@ -10,6 +10,7 @@ internal sealed record PeeringLimits
     public const string InstancesKey = "limits.peering_max_instances";
     public const string ImportSizeKey = "limits.peering_max_import_size";
     public const string ImportRateKey = "limits.peering_import_rate";
+    public const string HeapPercentKey = "limits.peering_max_heap_percent";
 
     /// <summary>In bytes. Also the average number of bytes that are read per second.</summary>
     public int MaxMessageSize { get; init; } = KeyDefaults.Int(MessageSizeKey);
@@ -23,6 +24,9 @@ internal sealed record PeeringLimits
 
     /// <summary>Changed rows per second.</summary>
     public int ImportRate { get; init; } = KeyDefaults.Int(ImportRateKey);
+
+    /// <summary>The share of the heap limit for the imports of all peers together.</summary>
+    public int MaxHeapPercent { get; init; } = KeyDefaults.Int(HeapPercentKey);
 
     public string DescribeServices() => $"the importer accepts at most {MaxServices} services ({ServicesKey})";
 

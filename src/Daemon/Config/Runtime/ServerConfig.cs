@@ -20,6 +20,9 @@ internal sealed record ServerConfig
     /// <summary>The snapshot file from which a new cluster is bootstrapped; empty for none.</summary>
     public string Restore { get; init; } = "";
 
+    /// <summary>Whether the new cluster replaces the one that saved <see cref="Restore"/>, and so continues its peerings.</summary>
+    public bool RestoreResumesPeerings { get; init; }
+
     /// <summary>The state level to which this server, as the leader, raises a cluster that has never had an older server.</summary>
     public int InitialStateLevel { get; init; }
 

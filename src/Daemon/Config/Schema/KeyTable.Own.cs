@@ -41,6 +41,8 @@ internal static partial class KeyTable
         new("limits.peering_import_rate", KeyType.Int, Default: 10_000,
             Description: "The imported nodes, instances and checks that one cluster peer may change per second, after a burst of ten "
                 + "seconds' worth. Further changes are delayed and merged."),
+        new("limits.peering_max_heap_percent", KeyType.Int, Default: 25,
+            Description: "The share of the leader's heap limit, or else of its host's memory, that the imports of all peers may need."),
         new("limits.peering_max_import_size", KeyType.Int, Default: 256 * 1024 * 1024,
             Description: "The maximum total size of the services imported from one cluster peer, in bytes as they are received."),
         new("limits.peering_max_instances", KeyType.Int, Default: 250_000,
@@ -53,6 +55,8 @@ internal static partial class KeyTable
             Description: "The highest [state level](../operate/upgrades.md#state-level) to which this server lets its cluster rise."),
         new("restore", KeyType.String,
             Description: "A snapshot file from which the servers bootstrap a new cluster. Ignored by a server that has Raft data."),
+        new("restore_resumes_peerings", KeyType.Bool, Default: false,
+            Description: "Keeps `restore` from [pausing the peerings](peering.md#after-a-restore) of a backup. `init rebuild` sets it."),
         new("snapshot_schedule", KeyType.Block, Reloadable: true, Description: "Snapshots that a server saves automatically."),
         new("snapshot_schedule.interval", KeyType.Duration, Reloadable: true, Default: "1h",
             Description: "The interval between snapshots. Must be at least `1s`."),

@@ -26,14 +26,15 @@ internal sealed class ApiGateway(ProxyContext proxy, IssuedCert leaf, IReadOnlyD
         if (source.Bind() is not { } bindings || leaf is null) return null;
 
         var gateway = new ApiGateway(proxy, leaf, source.Chains);
-        IEnumerable<BoundListener> open = bindings.Gateways.SelectMany(static bound => bound.Listeners).Where(static each => each.IsOpen);
+        BoundListener[] open = [.. bindings.Gateways.SelectMany(static bound => bound.Listeners).Where(static each => each.IsOpen)];
+        bool sharesHosts = ApiGatewayRoutes.NeedsSharedHosts(open);
         foreach (IGrouping<long, BoundListener> port in open.GroupBy(static listener => listener.Definition.Port))
-            gateway.AddPort([.. port]);
+            gateway.AddPort([.. port], sharesHosts);
         return gateway._layout.Build() with { Secrets = new(gateway._secrets) };
     }
 
     /// <summary>Adds one Envoy listener for all open listeners of a port.</summary>
-    private void AddPort(BoundListener[] listeners)
+    private void AddPort(BoundListener[] listeners, bool sharesHosts)
     {
         ApiGatewayListener definition = listeners[0].Definition;
         string[] services = [.. listeners.SelectMany(static listener => listener.Routes).SelectMany(static route => route.ServiceNames)];
@@ -41,7 +42,7 @@ internal sealed class ApiGateway(ProxyContext proxy, IssuedCert leaf, IReadOnlyD
 
         bool isHttp = AppProtocols.IsHttp(definition.Protocol);
         string port = definition.Port.ToString(CultureInfo.InvariantCulture);
-        if (isHttp) _layout.AddRoutes(new ApiGatewayRoutes(proxy, chains).Create(port, listeners));
+        if (isHttp) _layout.AddRoutes(new ApiGatewayRoutes(proxy, chains).Create(port, listeners, sharesHosts));
 
         GatewayCertificate[] certificates =
         [

@@ -6,13 +6,16 @@ using Consul.Fast.Storage.ConfigEntries;
 
 namespace Consul.Fast.Daemon.Envoy.ApiGateways;
 
-/// <summary>Merges the HTTP routes of one port into a route configuration, with one virtual host for each host name.</summary>
+/// <summary>Merges the HTTP routes of one port into a route configuration.</summary>
 /// <param name="chains">The chains of the routes' services, from <see cref="BackendChains.WithoutRouter"/>.</param>
 internal sealed class ApiGatewayRoutes(ProxyContext proxy, IReadOnlyDictionary<string, CompiledDiscoveryChain> chains)
 {
+    private const int SeparateItemsMax = RouteBudget.ItemsMax / 10;
+
     private static readonly HttpRouteMatch s_anyRequest = new() { Path = new() { Match = "prefix", Value = "/" } };
 
-    public JsonObject Create(string port, IEnumerable<BoundListener> listeners)
+    /// <param name="sharesHosts">Whether the host names that have the same routes get one virtual host.</param>
+    public JsonObject Create(string port, IEnumerable<BoundListener> listeners, bool sharesHosts)
     {
         IGrouping<string, (string Listener, HttpRouteConfigEntry Route)>[] hosts =
         [
@@ -24,16 +27,24 @@ internal sealed class ApiGatewayRoutes(ProxyContext proxy, IReadOnlyDictionary<s
 
         // Envoy rejects all routes if a domain occurs twice.
         HashSet<string> domains = [.. hosts.Select(static host => host.Key)];
-        return Routes.Configuration(proxy, port, hosts.OrderBy(static host => host.Key, StringComparer.Ordinal).Select(host =>
+        var groups = hosts.OrderBy(static host => host.Key, StringComparer.Ordinal).GroupBy(host => new ValueList<string>(
+            sharesHosts ? host.Select(static bound => bound.Route.Name).Distinct().Order(StringComparer.Ordinal) : [host.Key]));
+        return Routes.Configuration(proxy, port, groups.Select(group =>
         {
+            IGrouping<string, (string Listener, HttpRouteConfigEntry Route)> host = group.First();
             string name = $"{proxy.Service.Service}-{host.First().Listener}-{Crc32.HashToUInt32(Encoding.UTF8.GetBytes(host.Key)):x}";
             JsonArray routes = CreateRoutes(host.Select(static bound => bound.Route).DistinctBy(static route => route.Name));
-
-            // Clients include the port in the Host header unless it is the default port.
-            string withPort = $"{host.Key}:{port}";
-            return Routes.VirtualHost(name, routes, domains.Add(withPort) ? [host.Key, withPort] : [host.Key]);
+            return Routes.VirtualHost(name, routes, group.SelectMany(each => ListDomains(each.Key)));
         }));
+
+        // Clients include the port in the Host header unless it is the default port.
+        string[] ListDomains(string host) => domains.Add($"{host}:{port}") ? [host, $"{host}:{port}"] : [host];
     }
+
+    /// <summary>A small gateway has a virtual host for each name, as in Consul, whose names appear in Envoy's statistics.</summary>
+    public static bool NeedsSharedHosts(IEnumerable<BoundListener> listeners) => listeners.Sum(static listener =>
+        listener.Routes.OfType<HttpRouteConfigEntry>()
+            .Sum(route => RouteBudget.Count(route) * GatewayBinder.FindHostnames(route, listener.Definition).Count())) > SeparateItemsMax;
 
     /// <summary>Envoy uses the first route that matches, so the most specific match comes first, as in Kubernetes' Gateway API.</summary>
     private JsonArray CreateRoutes(IEnumerable<HttpRouteConfigEntry> routes) => (

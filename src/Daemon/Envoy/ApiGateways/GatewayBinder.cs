@@ -17,6 +17,7 @@ internal static class GatewayBinder
             static gateway => gateway.Name,
             gateway => (gateway.Listeners ?? []).Select(listener => new ListenerBinding(gateway, listener, source)).ToArray());
         BoundRoute[] bound = [.. routes.Select(route => BindRoute(route, listeners, source))];
+        foreach ((string gateway, ListenerBinding[] own) in listeners) UnbindExcessive(gateway, own, bound);
         return new([.. gateways.Select(gateway => Finish(gateway, listeners[gateway.Name]))], bound);
     }
 
@@ -76,6 +77,25 @@ internal static class GatewayBinder
         if (problems.Length > 0) return problems.Contains(null) ? null : Describe(parent, problems[0]!);
         return section.Length == 0
             ? $"{failed}: it has no {route.Protocol} listener" : $"{failed}: listener {section} is not a {route.Protocol} listener";
+    }
+
+    private static void UnbindExcessive(string gateway, ListenerBinding[] listeners, BoundRoute[] routes)
+    {
+        Dictionary<IGatewayRoute, string> excessive = RouteBudget.FindExcessive(listeners);
+        if (excessive.Count == 0) return;
+        foreach (ListenerBinding listener in listeners) listener.Remove(excessive.ContainsKey);
+        for (int i = 0; i < routes.Length; i++)
+        {
+            if (!excessive.TryGetValue(routes[i].Entry, out string? problem)) continue;
+            routes[i] = routes[i] with
+            {
+                Conditions =
+                [
+                    .. routes[i].Conditions.Select(condition => condition.Resource is { } parent && parent.Name == gateway
+                        && !condition.IsProblem() ? GatewayConditions.ForParent(parent, Describe(parent, problem)) : condition),
+                ],
+            };
+        }
     }
 
     private static string Describe(ResourceReference parent, string problem) => $"failed to bind route to gateway {parent.Name}: {problem}";

@@ -44,6 +44,8 @@ internal sealed class ListenerBinding
         return null;
     }
 
+    public void Remove(Predicate<IGatewayRoute> selects) => _routes.RemoveAll(selects);
+
     private static string? Check(ResourceReference reference, GatewayCertificate? certificate) => certificate switch
     {
         null => $"certificate {GoText.Quote(reference.Name)} not found",

@@ -3,6 +3,7 @@ using Consul.Fast.Daemon.Envoy.Common;
 using Consul.Fast.Daemon.Envoy.Gateways;
 using Consul.Fast.Daemon.Envoy.Resources;
 using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Net.Text;
 using Consul.Fast.Storage.ConfigEntries;
 
 namespace Consul.Fast.Daemon.Envoy.ApiGateways;
@@ -64,7 +65,8 @@ internal sealed class ListenerCertificates(
     private JsonObject Present(InlineCertificateConfigEntry certificate) => new()
     {
         ["tls_params"] = TlsContexts.Parameters(proxy, _parameters),
-        ["tls_certificates"] = new JsonArray(TlsContexts.Present(certificate.Certificate, certificate.PrivateKey)),
+        ["tls_certificates"] = new JsonArray(
+            TlsContexts.Present(PemText.Normalize(certificate.Certificate), PemText.Normalize(certificate.PrivateKey))),
     };
 
     private JsonObject Present(string[] secrets) => new()

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Consul.Fast.Daemon.Envoy.Common;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Net.Text;
 using Consul.Fast.Storage.ConfigEntries;
 
 namespace Consul.Fast.Daemon.Envoy.Jwt;
@@ -48,7 +49,7 @@ internal static class JwksClusters
     {
         { Filename.Length: > 0 } => new() { ["filename"] = ca.Filename },
         { EnvironmentVariable.Length: > 0 } => new() { ["environment_variable"] = ca.EnvironmentVariable },
-        { InlineString.Length: > 0 } => new() { ["inline_string"] = ca.InlineString },
+        { InlineString.Length: > 0 } => new() { ["inline_string"] = PemText.Normalize(ca.InlineString) },
         _ => new() { ["inline_bytes"] = Convert.ToBase64String(ca.InlineBytes ?? []) },
     };
 }

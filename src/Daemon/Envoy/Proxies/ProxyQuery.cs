@@ -11,24 +11,35 @@ namespace Consul.Fast.Daemon.Envoy.Proxies;
 /// All resources of a proxy or gateway that is registered with this agent. It is computed for every endpoint change, so it only collects
 /// resources that other queries have encoded.
 /// </summary>
-internal sealed record ProxyQuery(string ProxyId, EnvoyVersion Version) : DerivedQuery<ProxyResources>
+/// <param name="LacksCertificates">Selects only the resources that need no leaf certificate; see <see cref="PendingCertificates"/>.</param>
+internal sealed record ProxyQuery(string ProxyId, EnvoyVersion Version, bool LacksCertificates = false) : DerivedQuery<ProxyResources>
 {
     public override ProxyResources? Compute(IMeshSnapshot snapshot)
     {
-        if (snapshot.Get(new ProxyLayoutQuery(ProxyId, Version)) is not { } layout) return null;
+        if (Read(snapshot, new ProxyLayoutQuery(ProxyId, Version)) is not { } layout) return null;
 
         string routeName = PublicListener.Name;
         while (layout.Routes.Items.Any(routes => routes.Name == routeName)) routeName += "_";
-        if (snapshot.Get(new DynamicResourcesQuery(ProxyId, Version, routeName)) is not { } dynamicResources) return null;
+        if (Read(snapshot, new DynamicResourcesQuery(ProxyId, Version, routeName)) is not { } dynamicResources) return null;
 
         // An assignment is left out until it has been loaded, so that it does not hold back the other resources.
         var endpoints = new ResourceSet(layout.Assignments.Select(snapshot.Get).OfType<XdsResource>());
-        return new ProxyResources(layout.Clusters, endpoints, layout.Listeners, layout.Routes)
+        var resources = new ProxyResources(layout.Clusters, endpoints, layout.Listeners, layout.Routes)
         {
             Dynamic = dynamicResources,
             Secrets = layout.Secrets,
             IsPartial = layout.IsPartial,
         };
+        return LacksCertificates ? PendingCertificates.Withhold(resources) : resources;
+    }
+
+    private T? Read<T>(IMeshSnapshot snapshot, DerivedQuery<T> query)
+        where T : class => snapshot.Get(LacksCertificates ? new WithPendingCertificates<T>(query) : query);
+
+    private sealed record WithPendingCertificates<T>(DerivedQuery<T> Query) : DerivedQuery<T>
+        where T : class
+    {
+        public override T? Compute(IMeshSnapshot snapshot) => Query.Compute(new PendingCertificates(snapshot));
     }
 }
 

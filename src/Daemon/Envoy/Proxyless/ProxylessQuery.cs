@@ -34,6 +34,16 @@ internal sealed record ProxylessQuery(ResourceType Type, string Name) : DerivedQ
             ? CreateCluster(snapshot, destination, node) : ProxylessEndpoints.Create(snapshot, Name, destination, node);
     }
 
+    /// <summary>Returns the service's name in the request, or null if it is malformed.</summary>
+    public ListenerName? ParseListener(MeshAgent agent) => ListenerName.Parse(
+        Type == ResourceType.Listener || Type == ResourceType.Route ? Name : ClusterName.Parse(Name).Listener, agent);
+
+    /// <summary>Returns a resource that makes calls fail immediately, without reading anything.</summary>
+    public XdsResource CreateDenied() => Type == ResourceType.Route
+        ? new ClientRoutes(Name, ProxylessRoutes.CreateUnreachable(Name)).Resource
+        : XdsResource.Create(Type, Type == ResourceType.Listener ? CreateListener()
+            : Type == ResourceType.Cluster ? CreateEdsCluster(connectTimeoutNs: 0) : new JsonObject { ["cluster_name"] = Name });
+
     private static JsonObject CreateConfigSource() => new() { ["ads"] = new JsonObject(), ["resource_api_version"] = "V3" };
 
     /// <summary>Clients ignore <c>match_typed_subject_alt_names</c>, and would then accept any identity.</summary>
@@ -72,11 +82,17 @@ internal sealed record ProxylessQuery(ResourceType Type, string Name) : DerivedQ
         },
     };
 
+    private JsonObject CreateEdsCluster(long connectTimeoutNs)
+    {
+        JsonObject cluster = Clusters.Create(Name, "EDS", connectTimeoutNs);
+        cluster["eds_cluster_config"] = new JsonObject { ["eds_config"] = CreateConfigSource() };
+        return cluster;
+    }
+
     /// <param name="node">Null if the destination has no such target.</param>
     private ProxylessResource? CreateCluster(IMeshSnapshot snapshot, Destination destination, DiscoveryGraphNode? node)
     {
-        JsonObject cluster = Clusters.Create(Name, "EDS", node?.Resolver?.ConnectTimeoutNs ?? 0);
-        cluster["eds_cluster_config"] = new JsonObject { ["eds_config"] = CreateConfigSource() };
+        JsonObject cluster = CreateEdsCluster(node?.Resolver?.ConnectTimeoutNs ?? 0);
         if (Destination.UsesRingHash(node))
         {
             cluster["lb_policy"] = "RING_HASH";

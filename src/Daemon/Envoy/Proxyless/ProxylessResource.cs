@@ -10,6 +10,9 @@ namespace Consul.Fast.Daemon.Envoy.Proxyless;
 /// </param>
 internal sealed record ProxylessResource(XdsResource Resource, bool IsPlaceholder = false)
 {
+    /// <summary>Stands for the result of <see cref="ProxylessQuery.CreateDenied"/>, so that a stream need not retain it.</summary>
+    public static ProxylessResource Denied { get; } = new(new XdsResource("", [], []), IsPlaceholder: true) { IsEmpty = true };
+
     /// <summary>Whether the resource is an assignment without endpoints.</summary>
     public bool IsEmpty { get; init; }
 

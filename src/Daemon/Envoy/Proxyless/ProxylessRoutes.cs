@@ -13,7 +13,7 @@ internal static class ProxylessRoutes
     /// <param name="chain">Null for a name that cannot have instances.</param>
     public static JsonArray Create(IMeshSnapshot snapshot, string listener, CompiledDiscoveryChain? chain)
     {
-        if (chain is null) return new JsonArray(Routes.Route(new JsonObject { ["cluster"] = new ClusterName(listener, "").ToString() }));
+        if (chain is null) return CreateUnreachable(listener);
         if (chain.Nodes.Any(static pair => HasIgnoredSettings(pair.Value)))
         {
             snapshot.Warn($"service {chain.ServiceName}: proxyless gRPC clients ignore PrefixRewrite, RetryOnStatusCodes, IdleTimeout " +
@@ -25,6 +25,10 @@ internal static class ProxylessRoutes
         return routes.Definitions.Where(route => CanMatch(route) && HasValidPatterns(snapshot, chain.ServiceName, route))
             .Select(route => AdaptAction(routes.Create(AdaptDefinition(route)))).ToJsonArray();
     }
+
+    /// <summary>Routes all calls to a cluster without endpoints.</summary>
+    public static JsonArray CreateUnreachable(string listener) =>
+        new(Routes.Route(new JsonObject { ["cluster"] = new ClusterName(listener, "").ToString() }));
 
     /// <summary>One invalid regular expression makes a client reject all routes, or crash.</summary>
     private static bool HasValidPatterns(IMeshSnapshot snapshot, string service, DiscoveryRoute route)

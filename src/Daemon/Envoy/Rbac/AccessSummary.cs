@@ -23,6 +23,11 @@ internal sealed class AccessSummary(bool defaultAllow, IReadOnlyDictionary<RbacS
             _defaultAllow ? !Covers(Find(source), next.Find(source)) : !Covers(next.Find(source), Find(source)));
     }
 
+    /// <summary>Returns a text that is equal for equal rules.</summary>
+    public string Format() => string.Join('\n', _exceptions
+        .Select(static pair => $"{pair.Key.PeerDomain}/{pair.Key.Name}={string.Join(',', pair.Value)}")
+        .Order(StringComparer.Ordinal).Prepend(_defaultAllow ? "allow" : "deny"));
+
     private static bool Covers(string[] matchers, string[] others) => matchers.Contains(Everything) || !others.Except(matchers).Any();
 
     private string[] Find(RbacSource source) =>

@@ -28,6 +28,9 @@ internal sealed record ProxyResources(ResourceSet Clusters, ResourceSet Endpoint
     /// <summary>Whether resources may be missing because their data is still loading. The client must then keep those it holds.</summary>
     public bool IsPartial { get; init; }
 
+    /// <summary>The listeners with intentions that cannot be sent without a certificate. Only their names and access are valid.</summary>
+    public ResourceSet Withheld { get; init; } = ResourceSet.Empty;
+
     public ResourceSet this[ResourceType type] =>
         type == ResourceType.Cluster ? Clusters : type == ResourceType.Endpoints ? Endpoints
         : type == ResourceType.Listener ? Listeners : Routes;

@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using Consul.Fast.Daemon.Envoy.Rbac;
 using Consul.Fast.Daemon.Envoy.Schema;
 using Consul.Fast.Daemon.Envoy.Snapshot;
+using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Envoy.Resources;
 
@@ -12,6 +13,9 @@ namespace Consul.Fast.Daemon.Envoy.Resources;
 internal sealed class XdsResource(string name, ResourceBytes bytes, IReadOnlyList<string> children, string version)
     : IEquatable<XdsResource>
 {
+    /// <summary>Precedes the hash of a listener's rules in its version. Only hashes of the same release are comparable.</summary>
+    private static readonly string s_rulesMarker = $"+{ConsulVersion.Product.Replace('-', '.')}+";
+
     public XdsResource(string name, byte[] encoded, IReadOnlyList<string> children)
         : this(name, new ResourceBytes(encoded), children, Convert.ToHexStringLower(SHA256.HashData(encoded)))
     {
@@ -19,7 +23,7 @@ internal sealed class XdsResource(string name, ResourceBytes bytes, IReadOnlyLis
 
     public string Name => name;
 
-    /// <summary>The hash of the content, which <see cref="WithGeneration"/> prefixes.</summary>
+    /// <summary>The hash of the content, which <see cref="WithGeneration"/> prefixes. That of a listener's rules follows it.</summary>
     public string Version => version;
 
     /// <summary>Whether this is a listener that authenticates its clients, and so enforces intentions.</summary>
@@ -58,7 +62,7 @@ internal sealed class XdsResource(string name, ResourceBytes bytes, IReadOnlyLis
     {
         XdsResource complete = Create(ResourceType.Listener, listener);
         XdsResource? withoutLogs = ListenerJson.RemoveAccessLogs(listener) ? CreateListener(listener, access) : null;
-        return new XdsResource(complete.Name, complete.Bytes, complete.Children, complete.Version)
+        return new XdsResource(complete.Name, complete.Bytes, complete.Children, complete.Version + s_rulesMarker + access.HashRules())
         {
             IsProtected = complete.IsProtected,
             Access = access,
@@ -71,6 +75,10 @@ internal sealed class XdsResource(string name, ResourceBytes bytes, IReadOnlyLis
         version.IndexOf('-', StringComparison.Ordinal) is > 0 and int dash
         && ulong.TryParse(version.AsSpan(0, dash), NumberStyles.None, CultureInfo.InvariantCulture, out ulong generation)
             ? (generation, version[(dash + 1)..]) : (0, version);
+
+    /// <summary>Returns whether a version of this listener is known to have other rules, whatever its certificates.</summary>
+    public bool HasOtherRulesThan(string otherVersion) =>
+        otherVersion.Split(s_rulesMarker) is [_, string rules] && !version.EndsWith(s_rulesMarker + rules, StringComparison.Ordinal);
 
     /// <summary>Returns the same content with the version <c>GENERATION-HASH</c>.</summary>
     public XdsResource WithGeneration(ulong generation) => new(name, bytes, children, $"{generation}-{version}")

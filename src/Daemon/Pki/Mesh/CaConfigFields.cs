@@ -58,13 +58,8 @@ internal sealed class CaConfigFields(FreeMap? config, bool acceptsSnakeCase = fa
         _ => ReportTypeMismatch<FreeMap?>(name, "map", null),
     };
 
-    private T ReportTypeMismatch<T>(string name, string type, T value)
-    {
-        _errors.Add($"* '{name}' is no {type}");
-        return value;
-    }
-
-    private object? Find(string name)
+    /// <summary>Returns a value as it was written, or null.</summary>
+    public object? Find(string name)
     {
         if (config is null) return null;
         foreach ((string key, object? value) in config.Pairs)
@@ -74,5 +69,11 @@ internal sealed class CaConfigFields(FreeMap? config, bool acceptsSnakeCase = fa
         }
 
         return null;
+    }
+
+    private T ReportTypeMismatch<T>(string name, string type, T value)
+    {
+        _errors.Add($"* '{name}' is no {type}");
+        return value;
     }
 }

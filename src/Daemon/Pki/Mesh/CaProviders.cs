@@ -24,10 +24,10 @@ internal static class CaProviders
         : $"unknown CA provider {GoText.Quote(provider)}";
 
     /// <summary>Returns why a supported provider would reject its settings, or null.</summary>
-    public static string? ValidateSettings(CAConfiguration configuration)
+    public static string? ValidateSettings(CAConfiguration configuration, bool isPrimary)
     {
         if (configuration.Provider != Vault) return ProviderSettings.Read(configuration.Config).Error;
-        RpcResult<VaultSettings> settings = VaultSettings.Read(configuration.Config);
+        RpcResult<VaultSettings> settings = VaultSettings.Read(configuration.Config, needsRoot: isPrimary);
         return settings.Error ?? settings.Value.AuthMethod?.Validate();
     }
 }

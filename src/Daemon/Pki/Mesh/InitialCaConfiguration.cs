@@ -1,3 +1,4 @@
+using System.Globalization;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Text;
@@ -54,10 +55,10 @@ internal static class InitialCaConfiguration
 
     /// <summary>Returns an error message if a leader could not initialize the CA from this configuration, otherwise null.</summary>
     /// <exception cref="ConfigException">Connect is enabled and the cluster ID is invalid.</exception>
-    public static string? Validate(ConnectConfig config, ApiVersion version)
+    public static string? Validate(ConnectConfig config, ApiVersion version, bool isPrimary)
     {
         CAConfiguration initial = Create(config, version);
-        if (initial.Provider == CaProviders.Vault) return CaProviders.ValidateSettings(initial);
+        if (initial.Provider == CaProviders.Vault) return CaProviders.ValidateSettings(initial, isPrimary);
         RpcResult<ProviderSettings> read = ProviderSettings.Read(initial.Config);
         if (read.Error is not null || read.Value.PrivateKey.Length == 0) return read.Error;
         string part = "private_key";
@@ -73,6 +74,30 @@ internal static class InitialCaConfiguration
             return $"{part}: {ex.Message}";
         }
     }
+
+    /// <summary>Returns the configured keys whose values differ from a cluster's stored configuration.</summary>
+    public static string[] FindIgnored(ConnectConfig config, CAConfiguration stored)
+    {
+        if (config.CaProvider.Length > 0 && config.CaProvider != stored.Provider) return ["connect.ca_provider"];
+        var fields = new CaConfigFields(stored.Config, acceptsSnakeCase: true);
+        return
+        [
+            .. from pair in config.CaConfig?.Pairs ?? SortedMap<object?>.Empty
+               let value = pair.Key == ClusterIdKey ? stored.ClusterId : fields.Find(pair.Key.Replace("_", "", StringComparison.Ordinal))
+               where Format(pair.Value) != Format(value)
+               select "connect.ca_config." + pair.Key,
+        ];
+    }
+
+    /// <summary>Formats a value without the types of its numbers and the spelling of its keys, which a write may change.</summary>
+    private static string? Format(object? value) => value switch
+    {
+        FreeMap map => string.Join(',', map.Pairs
+            .Select(static pair => $"{pair.Key.Replace("_", "", StringComparison.Ordinal).ToUpperInvariant()}={Format(pair.Value)}")
+            .Order(StringComparer.Ordinal)),
+        IReadOnlyList<object?> items => string.Join(',', items.Select(Format)),
+        _ => Convert.ToString(value, CultureInfo.InvariantCulture),
+    };
 
     /// <summary>Validates the cluster ID, because an invalid ID could never be changed once stored.</summary>
     private static string Check(object? id)

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Consul.Fast.Net.Text;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Pki.Mesh;
@@ -24,7 +25,7 @@ internal static class RootRecord
             ExternalTrustDomain = clusterId,
             NotBefore = GoTime.From(certificate.NotBefore.ToUniversalTime()),
             NotAfter = GoTime.From(certificate.NotAfter.ToUniversalTime()),
-            RootCert = pem,
+            RootCert = PemText.Normalize(pem),
             PrivateKeyType = type,
             PrivateKeyBits = bits,
             Active = true,

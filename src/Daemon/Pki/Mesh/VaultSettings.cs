@@ -18,6 +18,7 @@ internal sealed class VaultSettings
     /// <summary>The namespace of the token and the auth method; empty for none.</summary>
     public required string Namespace { get; init; }
 
+    /// <summary>Its path may be empty in a secondary datacenter.</summary>
     public required VaultMount Root { get; init; }
 
     public required VaultMount Intermediate { get; init; }
@@ -30,7 +31,8 @@ internal sealed class VaultSettings
     public required bool TlsSkipVerify { get; init; }
 
     /// <summary>Parses and validates the configuration, except for the content of the auth method. No error quotes a value.</summary>
-    public static RpcResult<VaultSettings> Read(FreeMap? config)
+    /// <param name="needsRoot">Whether the configuration is known to be that of the primary datacenter.</param>
+    public static RpcResult<VaultSettings> Read(FreeMap? config, bool needsRoot = false)
     {
         var fields = new CaConfigFields(config, acceptsSnakeCase: true);
         RpcResult<ProviderSettings> common = ProviderSettings.Read(config);
@@ -55,7 +57,7 @@ internal sealed class VaultSettings
             TlsServerName = fields.Text("TLSServerName", ""),
             TlsSkipVerify = fields.Flag("TLSSkipVerify"),
         };
-        return (fields.Error ?? method.Error ?? settings.Check() ?? common.Error) is { } error
+        return (fields.Error ?? method.Error ?? settings.Check(needsRoot) ?? common.Error) is { } error
             ? RpcResult<VaultSettings>.Fail(error) : settings;
 
         VaultMount ReadMount(string prefix) => new(
@@ -73,11 +75,11 @@ internal sealed class VaultSettings
         Uri.TryCreate(text.TrimEnd('/') + "/", UriKind.Absolute, out Uri? address)
         && address is { Scheme: "http" or "https", UserInfo: "", Query: "", Fragment: "" } ? address : null;
 
-    private string? Check()
+    private string? Check(bool needsRoot)
     {
         if (Token.Length == 0 && AuthMethod is null) return "must provide a Vault token or configure a Vault auth method";
         if (Token.Length > 0 && AuthMethod is not null) return "only one of Vault token or Vault auth method can be provided, but not both";
-        if (!IsPath(Root.Path)) return "must provide a valid path to a root PKI backend";
+        if ((needsRoot || Root.Path.Length > 0) && !IsPath(Root.Path)) return "must provide a valid path to a root PKI backend";
         if (!IsPath(Intermediate.Path)) return "must provide a valid path for the intermediate PKI backend";
         if (Root == Intermediate) return "RootPKIPath and IntermediatePKIPath must name different mounts";
         if (Address is null) return "Address must be Vault's http or https URL, without credentials or a query";

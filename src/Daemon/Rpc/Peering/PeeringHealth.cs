@@ -34,6 +34,9 @@ public sealed record PeeringHealth
     /// <summary>Whether the peering needs a new token, because the peer has deleted it, or has another secret or CA.</summary>
     public bool NeedsNewToken { get; init; }
 
+    /// <summary>Whether the peering was restored from another cluster's snapshot, and waits for an operator to resume it.</summary>
+    public bool Paused { get; init; }
+
     /// <summary>Whether the peer sends changes faster than <c>limits.peering_import_rate</c> allows.</summary>
     public bool Throttled { get; init; }
 

@@ -75,9 +75,9 @@ public sealed record PeeringEstablishRequest : IDatacenterRequest
 [ConsulStruct]
 public sealed record PeeringCreation(string PeeringToken, string Warning);
 
-/// <summary>Marks a peering for deletion. The leader then notifies the peer, and removes the imports and the record.</summary>
+/// <summary>Names the peering that a write deletes or resumes.</summary>
 [ConsulStruct]
-public sealed record PeeringRemovalRequest(string Name, string Token) : IDatacenterRequest
+public sealed record PeeringNameRequest(string Name, string Token) : IDatacenterRequest
 {
     string IDatacenterRequest.Datacenter => "";
 

@@ -36,13 +36,22 @@ internal static class PeeringMethods
         Audit = static (log, request, _) => log.Add("establish", "peering", request.PeerName),
     };
 
-    public static readonly WriteMethod<PeeringRemovalRequest, bool> Delete = new(
+    public static readonly WriteMethod<PeeringNameRequest, bool> Delete = new(
         "Internal.PeeringDelete", RpcScheduling.ThreadPool,
-        PeeringRemovalRequestCodec.Write, PeeringRemovalRequestCodec.Read, ReplyForm.Empty)
+        PeeringNameRequestCodec.Write, PeeringNameRequestCodec.Read, ReplyForm.Empty)
     {
         Access = new("peering:write") { Allows = MayWrite },
         Redirect = PrimaryRouting.Peering,
         Audit = static (log, request, _) => log.Add("delete", "peering", request.Name),
+    };
+
+    /// <summary>Lets a peering connect that a restore has paused. Returns false if there is no such peering.</summary>
+    public static readonly WriteMethod<PeeringNameRequest, bool> Resume = new(
+        "Internal.PeeringResume", RpcScheduling.ThreadPool, PeeringNameRequestCodec.Write, PeeringNameRequestCodec.Read, ReplyForm.Flag)
+    {
+        Access = new("peering:write") { Allows = MayWrite },
+        Redirect = PrimaryRouting.Peering,
+        Audit = static (log, request, _) => log.Add("resume", "peering", request.Name),
     };
 
     /// <summary>Returns a peering. Only the leader knows its stream: a stale read may have the stored state and an empty status.</summary>

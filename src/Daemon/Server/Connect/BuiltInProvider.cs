@@ -4,6 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Consul.Fast.Daemon.Pki;
 using Consul.Fast.Daemon.Pki.Mesh;
+using Consul.Fast.Net.Text;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 
@@ -71,7 +72,8 @@ internal sealed class BuiltInProvider : ICaProvider
     /// <summary>Stores an empty provider state, so that the next root gets a new key.</summary>
     public ValueTask<string?> ResetAsync() => StoreAsync(new CAConsulProviderState { Id = Id });
 
-    public bool HasRoot(CARoot root) => Stored is { } stored && stored.RootCert.TrimEnd() == root.RootCert.TrimEnd();
+    public bool HasRoot(CARoot root) =>
+        Stored is { } stored && PemText.Normalize(stored.RootCert).TrimEnd() == PemText.Normalize(root.RootCert).TrimEnd();
 
     /// <summary>Replaces this provider's keys and certificates with those of another provider.</summary>
     public async ValueTask<string?> CopyFromAsync(BuiltInProvider source) =>
@@ -85,8 +87,8 @@ internal sealed class BuiltInProvider : ICaProvider
             return RpcResult<string>.Fail("its key is missing; set ForceWithoutCrossSigning to generate a new root");
         try
         {
-            string key = Settings.PrivateKey.Length > 0 ? Settings.PrivateKey : NewKey();
-            string root = Settings.RootCertificate;
+            string key = Settings.PrivateKey.Length > 0 ? PemText.Normalize(Settings.PrivateKey) : NewKey();
+            string root = PemText.Normalize(Settings.RootCertificate);
             if (root.Length == 0)
             {
                 RpcResult<ulong> serial = await NextSerialAsync();
@@ -110,6 +112,12 @@ internal sealed class BuiltInProvider : ICaProvider
 
     public ValueTask<RpcResult<string>> SignAsync(SigningRequest request, SpiffeId id) => WithSignerAsync(
         (ca, serial) => ca.SignLeaf(request, id, serial, Settings.LeafLifetime, _context.Now));
+
+    /// <summary>The certificate never leaves the leader, so it uses up no serial number.</summary>
+    public ValueTask<RpcResult<string>> SignTrialAsync(SigningRequest request, SpiffeId id) => new(
+        Stored is { PrivateKey.Length: > 0 } stored
+            ? CreateSigner(stored).SignLeaf(request, id, serial: 1, Settings.LeafLifetime, _context.Now)
+            : RpcResult<string>.Fail(NotInitialized));
 
     public ValueTask<RpcResult<string>> SignIntermediateAsync(SigningRequest request, bool isForSecondary) => WithSignerAsync(
         (ca, serial) => ca.SignIntermediate(request, serial, Settings.IntermediateLifetime, _context.Now));

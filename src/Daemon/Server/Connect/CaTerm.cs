@@ -45,6 +45,16 @@ internal sealed class CaTerm : IDisposable
         set => _error = value;
     }
 
+    /// <summary>Why the active intermediate has failed its last trial; null if it has not.</summary>
+    public string? SigningError
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
+    /// <summary>The timestamp of the last attempt to replace an intermediate that cannot sign.</summary>
+    public long? LastReplacement { get; set; }
+
     /// <summary>The provider of the stored configuration. It outlives failed operations, so that retries need no login.</summary>
     public ICaProvider? Provider { get; set; }
 

@@ -21,7 +21,7 @@ internal sealed partial class CertificateAuthority
     /// <returns>An error message, or null on success.</returns>
     public async ValueTask<string?> SetConfigurationAsync(CARequest request)
     {
-        if (_term is not { } term) return "internal error: CA provider is nil";
+        if (_term is not { } term) return DescribeUninitialized();
         if (request.Configuration is not { } requested) return "the request has no configuration";
         return await term.RunAsync(() => ReconfigureAsync(term, requested));
     }
@@ -42,8 +42,12 @@ internal sealed partial class CertificateAuthority
             State = ProviderSettings.ReadTestState(requested.Config) ?? (isSameProvider ? stored.State : requested.State),
         };
         if (CaProviders.ValidateName(requested.Provider) is { } unknown) return "could not initialize provider: " + unknown;
-        if (isSameProvider && stored.Provider == CaProviders.Vault && VaultSettings.Read(requested.Config).Error is { } invalid)
+        if (isSameProvider && stored.Provider == CaProviders.Vault
+            && VaultSettings.Read(requested.Config, context.IsPrimary).Error is { } invalid)
+        {
             return "new configuration is incompatible with previous configuration: failed to parse new CA config: " + invalid;
+        }
+
         if (await CheckCredentialFilesAsync(term, requested, stored) is { } forbidden) return Misconfigured + forbidden;
         if (await RequireLevelAsync(requested, raises: false) is { } rejection) return rejection;
         RpcResult<ICaProvider> created = CreateProvider(term, requested);
@@ -78,7 +82,8 @@ internal sealed partial class CertificateAuthority
         if (await provider.PrepareAsync() is { } unprepared) return Misconfigured + unprepared;
         if (!context.IsPrimary)
         {
-            return await SignUnderPrimaryAsync(term, provider, requested, isRenewal: ChangesKeyType(term, provider)) is { } error
+            SignerChoice choice = ChangesKeyType(term, provider) ? SignerChoice.Renewal : SignerChoice.Published;
+            return await SignUnderPrimaryAsync(term, provider, requested, choice) is { } error
                 ? "Error updating secondary datacenter CA config: " + error : null;
         }
 

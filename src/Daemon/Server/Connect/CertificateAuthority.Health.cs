@@ -18,17 +18,30 @@ internal sealed partial class CertificateAuthority
     public CaHealth GetHealth()
     {
         if (_term is not { } term) return default;
-        if (term.Active is not { } active) return new CaHealth(ToLine(term.Error));
+        if (term.Active is not { } active) return new CaHealth(ToLine(AddIgnoredSettings(term.Error)));
         CaHealth provider = active.Provider.Health;
         string? expiring = active.RootExpiry - context.Now > ExpiryKind.MeshRoot.Notice ? null
             : $"{ConnectCaMethods.RootName} expires at {active.RootExpiry:u}; rotate it";
         string[] warnings = [.. new[] { provider.Warning, term.Error, DescribeOlderServers(), expiring }.OfType<string>()];
         return provider with
         {
-            Error = ToLine(DescribeInvalidCertificate(active, term.Error) ?? provider.Error),
+            Error = ToLine(DescribeInvalidCertificate(active, term.Error) ?? AddIgnoredSettings(provider.Error ?? term.SigningError)),
             Warning = warnings.Length == 0 ? null : ToLine(string.Join("; ", warnings)),
         };
     }
+
+    /// <summary>Returns the error for a request that needs the CA while <see cref="Active"/> is null. It starts like Consul's.</summary>
+    public string DescribeUninitialized() =>
+        "CA is uninitialized and unable to sign certificates yet: " + (ToLine(_term?.Error) ?? "the leader is still initializing it");
+
+    private string? AddIgnoredSettings(string? error) =>
+        error is not null && DescribeIgnoredSettings() is { } ignored ? $"{error}; {ignored}" : error;
+
+    /// <summary>Only a cluster's first leader stores the settings from its configuration files.</summary>
+    private string? DescribeIgnoredSettings() => context.State.CaConfiguration(watches: null) is { } stored
+        && InitialCaConfiguration.FindIgnored(context.Server.Config.Connect, stored) is [_, ..] keys
+            ? $"ignoring {string.Join(", ", keys)} in this server's configuration, because the cluster has stored other CA settings"
+            : null;
 
     /// <summary>A root is never replaced automatically, because the wrong clock may be this server's.</summary>
     private string? DescribeInvalidCertificate(ActiveCa active, string? renewalError)

@@ -7,18 +7,38 @@ namespace Consul.Fast.Daemon.Server.Connect;
 /// <content>The steps that make a provider sign under a root, which are the same in every datacenter and for every provider.</content>
 internal sealed partial class CertificateAuthority
 {
+    private enum SignerChoice
+    {
+        /// <summary>The published intermediate, if the provider can use it.</summary>
+        Published,
+
+        /// <summary>A new intermediate, because the published one is due.</summary>
+        Renewal,
+
+        /// <summary>A new intermediate, which is published only if it can sign.</summary>
+        Replacement,
+    }
+
     /// <summary>Obtains an intermediate unless the published one is usable, commits the result, and activates the provider.</summary>
     /// <param name="root">The root to publish, without the new intermediate.</param>
-    /// <param name="change">A configuration to store along with the roots, or null to keep the current configuration.</param>
-    /// <param name="isRenewal">Whether to obtain a new intermediate even if the published one is usable.</param>
+    /// <param name="change">A configuration to test and to store along with the roots, or null to keep the current one.</param>
     private async ValueTask<string?> InstallAsync(
-        CaTerm term, ICaProvider provider, CARoot root, CAConfiguration? change, bool isRenewal = false)
+        CaTerm term, ICaProvider provider, CARoot root, CAConfiguration? change, SignerChoice choice = SignerChoice.Published)
     {
-        CARoot? published = context.State.ActiveCaRoot is { } active && active.Id == root.Id ? active : null;
-        RpcResult<bool> selected = published is null || isRenewal ? false : await SelectPublishedAsync(provider, published);
+        CARoot? active = context.State.ActiveCaRoot, published = active?.Id == root.Id ? active : null;
+        RpcResult<bool> selected = published is null || choice != SignerChoice.Published
+            ? false : await SelectPublishedAsync(provider, published);
         if (selected.Error is { } unselected) return unselected;
         RpcResult<CARoot> next = selected.Value ? published! : await AddSignerAsync(term, provider, root);
         if (next.Error is { } unsigned) return unsigned;
+        CARoot? crossSigner = published is null && context.IsPrimary && change is { ForceWithoutCrossSigning: false } ? active : null;
+        bool needsTrial = change is not null || choice == SignerChoice.Replacement;
+        if (needsTrial && await TryLeafAsync(provider, next.Value, crossSigner) is { } failure)
+        {
+            return selected.Value ? await InstallAsync(term, provider, root, change, SignerChoice.Replacement)
+                : "the CA could not sign usable certificates afterwards, so nothing was changed: " + failure;
+        }
+
         bool isUnchanged = ReferenceEquals(next.Value, published);
         return await CommitAsync(term, change, isUnchanged ? null : next.Value) ?? await ActivateAsync(term, provider, next.Value);
     }
@@ -55,6 +75,7 @@ internal sealed partial class CertificateAuthority
         var next = new ActiveCa(provider, root);
         string? error = provider.SignsWithRoot ? null : await provider.ActivateIntermediateAsync();
         if (term.Provider != provider && term.Provider != previous?.Provider) term.Provider?.Dispose();
+        if (previous?.Provider != provider || previous.Intermediate != next.Intermediate) term.SigningError = null;
         (term.Active, term.Provider) = (next, provider);
         string name = context.State.CaConfiguration(watches: null)?.Provider ?? "";
         if (previous is null) ConnectLog.Initialized(logger, name, root.Id);

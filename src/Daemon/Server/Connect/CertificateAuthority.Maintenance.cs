@@ -1,6 +1,7 @@
 using Consul.Fast.Daemon.Pki.Mesh;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Net.Tasks;
+using Consul.Fast.Net.Text;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 
@@ -44,8 +45,9 @@ internal sealed partial class CertificateAuthority
     {
         // A secondary datacenter can do nothing until it has the primary's roots.
         if (!context.IsPrimary && term.PrimaryRoots.FindActive() is null) return;
-        string? error = await term.RunAsync(
-            async () => await (context.IsPrimary ? InitializePrimaryAsync(term) : AdoptAsync(term)) ?? await RenewAsync(term));
+        string? error = await term.RunAsync(async () => await NormalizeRootsAsync()
+            ?? await (context.IsPrimary ? InitializePrimaryAsync(term) : AdoptAsync(term))
+            ?? await RenewAsync(term) ?? await CheckSigningAsync(term));
         term.Error = error;
         if (error is null || term.Ended.IsCancellationRequested) return;
         if (term.Active is null) ConnectLog.NotInitialized(logger, error);
@@ -56,11 +58,22 @@ internal sealed partial class CertificateAuthority
     {
         DateTimeOffset now = context.Now;
         if (term.Active is not { } active || (now < active.RenewalDue && !active.HasInvalidIntermediate(now))) return null;
-        string? error = context.IsPrimary
-            ? await InstallAsync(term, active.Provider, context.State.ActiveCaRoot!, change: null, isRenewal: true)
-            : await SignUnderPrimaryAsync(term, active.Provider, change: null, isRenewal: true);
+        string? error = await ReplaceIntermediateAsync(term, active, SignerChoice.Renewal);
         if (error is null) ConnectLog.IntermediateRenewed(logger);
         return error is null ? null : "error renewing intermediate certs: " + error;
+    }
+
+    private ValueTask<string?> ReplaceIntermediateAsync(CaTerm term, ActiveCa active, SignerChoice choice) => context.IsPrimary
+        ? InstallAsync(term, active.Provider, context.State.ActiveCaRoot!, change: null, choice)
+        : SignUnderPrimaryAsync(term, active.Provider, change: null, choice);
+
+    /// <summary>Earlier releases stored a configured root as it was written, even if proxies could not read it.</summary>
+    private async ValueTask<string?> NormalizeRootsAsync()
+    {
+        var roots = context.State.CaRoots(watches: null);
+        CARoot[] normalized = [.. roots.Value.Select(static root => root with { RootCert = PemText.Normalize(root.RootCert) })];
+        return normalized.SequenceEqual(roots.Value) ? null
+            : (await context.ApplyAsync(new CARequest { Op = CARequest.SetRoots, Index = roots.Index, Roots = normalized })).Error;
     }
 
     private async Task PruneAsync(CancellationToken leading)

@@ -61,7 +61,7 @@ internal sealed partial class CertificateAuthority
         ICaProvider? old = term.Active?.Provider;
         RpcResult<ICaProvider> provider = await OpenProviderAsync(term, clusterId);
         string? error = provider.Error ?? (await provider.Value.PrepareAsync() is { } unprepared ? Misconfigured + unprepared : null)
-            ?? await SignUnderPrimaryAsync(term, provider.Value, change: null, isRenewal: false);
+            ?? await SignUnderPrimaryAsync(term, provider.Value, change: null, SignerChoice.Published);
         // The provider is replaced if the primary datacenter was rebuilt with another cluster ID.
         if (term.Active?.Provider != old) old?.Dispose();
         if (error is null || term.PrimaryRoots.FindActive() is not { } root || context.State.ActiveCaRoot?.Id == root.Id) return error;
@@ -70,9 +70,9 @@ internal sealed partial class CertificateAuthority
     }
 
     /// <inheritdoc cref="InstallAsync" path="/param[@name!='root']"/>
-    private ValueTask<string?> SignUnderPrimaryAsync(CaTerm term, ICaProvider provider, CAConfiguration? change, bool isRenewal) =>
+    private ValueTask<string?> SignUnderPrimaryAsync(CaTerm term, ICaProvider provider, CAConfiguration? change, SignerChoice choice) =>
         term.PrimaryRoots.FindActive() is { } root
-            ? InstallAsync(term, provider, root, change, isRenewal) : new("primary datacenter does not have an active root CA for Connect");
+            ? InstallAsync(term, provider, root, change, choice) : new("primary datacenter does not have an active root CA for Connect");
 
     private async ValueTask<RpcResult<string>> RequestIntermediateAsync(string csr, CancellationToken leading)
     {

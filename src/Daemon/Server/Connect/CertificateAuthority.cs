@@ -32,6 +32,7 @@ internal sealed partial class CertificateAuthority(ConnectContext context, ILogg
         if (!context.Server.Acl.HasMesh) return null;
         var term = new CaTerm(context.Server.Time, leadership);
         _term = term;
+        if (DescribeIgnoredSettings() is { } ignored) ConnectLog.SettingsIgnored(logger, ignored);
         // Leadership waits only for the built-in provider, which needs nothing but Raft.
         string provider = (context.State.CaConfiguration(watches: null) ?? context.Options.Initial).Provider;
         bool isLocal = context.IsPrimary && provider == CaProviders.BuiltIn;
@@ -113,10 +114,11 @@ internal sealed partial class CertificateAuthority(ConnectContext context, ILogg
     /// <summary>Creates a supported provider, without contacting anything. The provider stops at the end of the term.</summary>
     private RpcResult<ICaProvider> CreateProvider(CaTerm term, CAConfiguration configuration)
     {
-        if (CaProviders.ValidateSettings(configuration) is { } invalid) return RpcResult<ICaProvider>.Fail(Misconfigured + invalid);
+        if (CaProviders.ValidateSettings(configuration, context.IsPrimary) is { } invalid)
+            return RpcResult<ICaProvider>.Fail(Misconfigured + invalid);
         (FreeMap? config, string clusterId) = (configuration.Config, configuration.ClusterId);
         return RpcResult<ICaProvider>.Ok(configuration.Provider == CaProviders.Vault
-            ? new VaultProvider(context, VaultSettings.Read(config).Value, clusterId, logger, term.Ended)
+            ? new VaultProvider(context, VaultSettings.Read(config, context.IsPrimary).Value, clusterId, logger, term.Ended)
             : new BuiltInProvider(context, ProviderSettings.Read(config).Value, clusterId));
     }
 }

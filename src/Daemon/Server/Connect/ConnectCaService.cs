@@ -43,8 +43,7 @@ internal sealed class ConnectCaService(ConnectContext context, BlockingQuery que
     /// <summary>Signs a leaf certificate. The caller must already have authorized the request.</summary>
     public async ValueTask<RpcResult<IssuedCert>> SignAsync(SigningRequest request, SpiffeId id)
     {
-        if (await ca.ActiveAsync() is not { } active)
-            return RpcResult<IssuedCert>.Fail("CA is uninitialized and unable to sign certificates yet: provider is nil");
+        if (await ca.ActiveAsync() is not { } active) return RpcResult<IssuedCert>.Fail(ca.DescribeUninitialized());
         string trustDomain = new SpiffeSigning(context.State.CaConfiguration(watches: null)?.ClusterId ?? "").Host;
         // Agents request their first certificate before they know the trust domain.
         if (id is SpiffeAgent agent) id = agent with { TrustDomain = trustDomain };
@@ -77,9 +76,9 @@ internal sealed class ConnectCaService(ConnectContext context, BlockingQuery que
             : await _verification.RunAsync(() => active.Complete(signed.Value, request, id, context.Now));
         if (issued.Error is not { } error || ConnectCaMethods.IsRateLimited(error)) return issued;
         if (ca.Active == active) ca.ReportSigningError(error);
-        // A certificate that does not verify may come from an intermediate that is about to become active, so its successor is awaited.
-        ActiveCa? next = !mayRetry ? null : signed.Error is null ? await ca.ActiveAsync(outdated: active) : ca.Active;
-        return next is null || next == active ? issued : await IssueAsync(next, request, id, mayRetry: false);
+        // A certificate that does not verify may come from an intermediate that is on trial, or about to become active.
+        ActiveCa? next = !mayRetry ? null : signed.Error is null ? await ca.ActiveAsync(outdated: active) ?? ca.Active : ca.Active;
+        return next is null || (next == active && signed.Error is not null) ? issued : await IssueAsync(next, request, id, mayRetry: false);
     }
 
     private ValueTask<RpcResult<IndexedCARoots>> RootsAsync(DcSpecificRequest request) =>
@@ -126,7 +125,7 @@ internal sealed class ConnectCaService(ConnectContext context, BlockingQuery que
     private async ValueTask<RpcResult<string>> SignIntermediateAsync(CASignRequest request)
     {
         if (!context.IsPrimary) return RpcResult<string>.Fail("not the primary datacenter");
-        if (await ca.ActiveAsync() is not { } active) return RpcResult<string>.Fail("internal error: CA provider is nil");
+        if (await ca.ActiveAsync() is not { } active) return RpcResult<string>.Fail(ca.DescribeUninitialized());
         try
         {
             SigningRequest csr = SigningRequest.Read(request.Csr);

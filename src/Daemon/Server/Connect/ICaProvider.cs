@@ -46,6 +46,9 @@ internal interface ICaProvider : IDisposable
     /// <summary>Signs a leaf certificate for a service or an agent.</summary>
     ValueTask<RpcResult<string>> SignAsync(SigningRequest request, SpiffeId id);
 
+    /// <summary>Signs a leaf certificate with the selected intermediate or the root, even before it has been activated.</summary>
+    ValueTask<RpcResult<string>> SignTrialAsync(SigningRequest request, SpiffeId id);
+
     /// <summary>Signs an intermediate certificate with the root.</summary>
     /// <param name="isForSecondary">Whether the certificate is for another datacenter.</param>
     ValueTask<RpcResult<string>> SignIntermediateAsync(SigningRequest request, bool isForSecondary);

@@ -46,4 +46,10 @@ internal static partial class ConnectLog
 
     [LoggerMessage(5973, LogLevel.Warning, "failed to sign a certificate, checking the CA provider: error=\"{Error}\"")]
     public static partial void NotSigned(ILogger logger, string error);
+
+    [LoggerMessage(5974, LogLevel.Warning, "replaced an intermediate certificate that could not sign: error=\"{Error}\"")]
+    public static partial void IntermediateReplaced(ILogger logger, string error);
+
+    [LoggerMessage(5975, LogLevel.Warning, "{Problem}; change them with \"consul-fast connect ca set-config\"")]
+    public static partial void SettingsIgnored(ILogger logger, string problem);
 }

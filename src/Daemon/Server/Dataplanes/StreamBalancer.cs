@@ -24,7 +24,7 @@ internal sealed class StreamBalancer(Func<StreamShare> measure, double updatesPe
         StreamShare share = measure();
         lock (_gate)
         {
-            if (_slots.Count >= share.Limit) return null;
+            if (_slots.Count >= share.AdmissionLimit) return null;
             var slot = new Slot(this, drain);
             _slots.Add(slot);
             _timer ??= time.CreateTimer(static balancer => ((StreamBalancer)balancer!).Rebalance(), this, s_interval, s_interval);
@@ -82,17 +82,26 @@ internal sealed class StreamBalancer(Func<StreamShare> measure, double updatesPe
 }
 
 /// <summary>How many streams a server may have, and how fast it ends the others.</summary>
-internal readonly record struct StreamShare(int Limit, int DrainsPerSecond)
+/// <param name="Limit">The streams above this number are drained.</param>
+/// <param name="AdmissionLimit">New streams are rejected at this number.</param>
+internal readonly record struct StreamShare(int Limit, int AdmissionLimit, int DrainsPerSecond)
 {
     public const int Unlimited = int.MaxValue;
 
+    /// <summary>So few streams burden no server, whereas a dataplane that is turned away may not reach another one for minutes.</summary>
+    public const int LimitMin = 256;
+
     /// <summary>The share of a server that no longer follows the cluster's state.</summary>
-    public static StreamShare None { get; } = new(0, Unlimited);
+    public static StreamShare None { get; } = new(0, 0, Unlimited);
 
-    public static StreamShare All { get; } = new(Unlimited, 0);
+    public static StreamShare All { get; } = new(Unlimited, Unlimited, 0);
 
-    /// <summary>Returns 110% of an even share, rounded up.</summary>
+    /// <summary>Returns 110% of an even share. The proxies of a lost server are admitted before gossip has reported the loss.</summary>
     /// <param name="proxies">The sidecars and gateways in the catalog, connected or not.</param>
-    public static StreamShare Divide(int proxies, int servers) => new(
-        (int)Math.Ceiling(proxies * 1.1m / Math.Max(servers, 1)), Math.Clamp((proxies - 256) / 256, 1, 10));
+    public static StreamShare Divide(int proxies, int servers)
+    {
+        return new(GetShare(servers), GetShare(servers - 1), Math.Clamp((proxies - 256) / 256, 1, 10));
+
+        int GetShare(int count) => Math.Max((int)Math.Ceiling(proxies * 1.1m / Math.Max(count, 1)), LimitMin);
+    }
 }

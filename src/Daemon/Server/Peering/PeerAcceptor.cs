@@ -125,7 +125,7 @@ internal sealed class PeerAcceptor : IPeerListener
 
         var driver = new PeerStreamDriver(_context, link, link.CreateOptions(peering, secret), stream, input)
         {
-            DescribeEnd = static () => new GrpcStatus(GrpcCode.Unavailable, "the dialer has disconnected"),
+            DescribeEnd = () => new(GrpcCode.Unavailable, PeerProblems.Shorten(stream.EndReason ?? "the dialer has disconnected")),
         };
         PeerSessionEnd end = await driver.RunAsync(term.Leadership);
         if (end.Reason != PeerEndReason.Failed) return end.Status;

@@ -1,12 +1,11 @@
 using System.Globalization;
-using System.Net;
 using System.Security.Cryptography;
 using Consul.Fast.Daemon.Grpc;
 using Consul.Fast.Daemon.Grpc.Wire;
+using Consul.Fast.Daemon.Outbound;
 using Consul.Fast.Daemon.Server.Peering.Core;
 using Consul.Fast.Daemon.Server.Peering.Wire;
 using Consul.Fast.Net.Http2;
-using Consul.Fast.Net.Names;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Net.Tls;
 using Consul.Fast.Net.Transport;
@@ -18,9 +17,6 @@ namespace Consul.Fast.Daemon.Server.Peering;
 /// <summary>A gRPC call to a peer's server, on its own TLS connection. Nothing is sent before the server has been verified.</summary>
 internal sealed class PeerCall : IAsyncDisposable
 {
-    /// <summary>The timeout for resolving a name, for connecting, and for the TLS handshake.</summary>
-    private static readonly TimeSpan s_dialTimeout = TimeSpan.FromSeconds(5);
-
     private readonly TcpConnection _connection;
     private readonly Http2Connection _http;
     private readonly Task<string?> _reading;
@@ -44,7 +40,8 @@ internal sealed class PeerCall : IAsyncDisposable
     public GrpcStatus Status =>
         int.TryParse(Stream.FindHeader(GrpcStatus.CodeTrailer), NumberStyles.None, CultureInfo.InvariantCulture, out int code)
             ? new GrpcStatus((GrpcCode)code, PeerProblems.Shorten(GrpcStatus.Unescape(Stream.FindHeader(GrpcStatus.MessageTrailer))))
-            : new GrpcStatus(GrpcCode.Unavailable, "the connection or the call ended without a status");
+            : new GrpcStatus(
+                GrpcCode.Unavailable, PeerProblems.Shorten(Stream.EndReason ?? "the connection or the call ended without a status"));
 
     /// <returns>The call, whose request starts with its first write, or an error.</returns>
     public static async ValueTask<(PeerCall? Call, string? Error)> DialAsync(
@@ -52,19 +49,12 @@ internal sealed class PeerCall : IAsyncDisposable
     {
         if (PeerServerAddress.Split(address, out string host, out ushort port) is { } invalid) return (null, invalid);
         if (LoadRoots(context, dialer, out string? error) is not { } tls) return (null, "the peer's CA is unusable: " + error);
-        NameLookupResult found = await ResolveAsync(host, context.Time, cancellation);
-        // The OS chooses the source address, because the route to a peer may use another interface than the cluster does.
-        var tcp = new TcpDialer { Network = context.Server.Agent.Network, Timeout = s_dialTimeout };
-        error = found.Error;
-        // A name of several servers must not always lead to the same follower.
-        foreach (IPAddress ip in found.Addresses.Shuffle().TakeWhile(_ => !cancellation.IsCancellationRequested))
-        {
-            TlsHandshake handshake = tls.ForNamedServer(dialer.PeerServerName, context.Time.GetUtcNow());
-            (TcpConnection? connection, error) = await tcp.DialTlsAsync(new IPEndPoint(ip, port), handshake, cancellation);
-            if (connection is not null) return (new PeerCall(connection, context.Server.Agent.Timers, dialer.PeerServerName, path), null);
-        }
 
-        return (null, PeerProblems.Shorten(error ?? "operation was canceled"));
+        var transport = new PeerTransport(context, () => tls.ForNamedServer(dialer.PeerServerName, context.Time.GetUtcNow()), cancellation);
+        bool isLocal = PeerRoutes.FindLocalGateways(context.State).Contains(address);
+        (TcpConnection? connection, error) = await transport.DialAsync(host, port, isLocal ? ProxySettings.None : context.Proxies);
+        return connection is null ? (null, PeerProblems.Shorten(error!))
+            : (new PeerCall(connection, context.Server.Agent.Timers, dialer.PeerServerName, path), null);
     }
 
     /// <summary>Ends the request and waits for the end of the call, because closing earlier could discard the last message.</summary>
@@ -94,19 +84,6 @@ internal sealed class PeerCall : IAsyncDisposable
         {
             error = ex.Message;
             return null;
-        }
-    }
-
-    private static async ValueTask<NameLookupResult> ResolveAsync(string host, TimeProvider time, CancellationToken cancellation)
-    {
-        using var timeout = new TimeoutSource(s_dialTimeout, time, cancellation);
-        try
-        {
-            return await NameResolver.Peers.ResolveAsync(host, timeout.Token);
-        }
-        catch (OperationCanceledException)
-        {
-            return new NameLookupResult([], $"lookup {host}: {TlsHandshake.TimedOut}");
         }
     }
 }

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Outbound;
 using Consul.Fast.Daemon.Server.Services;
 using Consul.Fast.Net.Tls;
 using Consul.Fast.Storage.Commands;
@@ -25,6 +26,8 @@ internal sealed class PeerContext(RpcContext rpc)
     public ILogger Logger { get; } = rpc.Server.CreateLogger("agent.server.peering");
 
     public VirtualIpSwitch VirtualIps => field ??= new VirtualIpSwitch(Server, rpc.Commands, Logger);
+
+    public ProxySettings Proxies => field ??= new ProxySettings(Environment.GetEnvironmentVariable);
 
     public ClusterState State => Server.Store.Current;
 

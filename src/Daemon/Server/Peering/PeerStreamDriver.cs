@@ -91,6 +91,7 @@ internal sealed class PeerStreamDriver(
     private async Task LoopAsync(CancellationToken leadership)
     {
         stream.Received = _signal.Raise;
+        stream.GrowReceiveWindow(options.Buffers.ReceiveWindow);
         CancellationToken aborted = stream.Aborted;
         using CancellationTokenRegistration onAbort = aborted.Register(_signal.Raise), onLoss = leadership.Register(_signal.Raise);
         using ITimer timer = context.Time.CreateTimer(_ => _signal.Raise(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);

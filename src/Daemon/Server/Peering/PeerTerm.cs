@@ -12,9 +12,13 @@ internal sealed class PeerTerm(PeerContext context, CancellationToken leadership
 {
     private readonly ConcurrentDictionary<string, PeeringLink> _links = new(StringComparer.OrdinalIgnoreCase);
 
+    /// <summary>The GC reports the heap limit, or the host's memory if there is none.</summary>
+    private readonly ImportMemory _memory =
+        new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 100 * context.Server.Config.Limits.Peering.MaxHeapPercent);
+
     public CancellationToken Leadership => leadership;
 
-    public PeeringLink GetLink(string peeringId) => _links.GetOrAdd(peeringId, static (_, context) => new PeeringLink(context), context);
+    public PeeringLink GetLink(string peeringId) => _links.GetOrAdd(peeringId, _ => new PeeringLink(context, _memory));
 
     public PeeringLink? FindLink(string peeringId) => _links.GetValueOrDefault(peeringId);
 

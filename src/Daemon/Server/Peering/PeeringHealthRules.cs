@@ -27,7 +27,7 @@ internal readonly record struct PeeringHealthRules(bool IsEnabled, DateTimeOffse
         report ??= new PeeringStreamReport();
         bool isTerminated = peering.State == PeeringState.Terminated;
         bool isEstablished = isTerminated || secrets is { Active.Length: > 0 } or { Pending.Length: > 0 };
-        bool isRunning = IsEnabled && peering.IsActive && isEstablished;
+        bool isPaused = state.IsPaused(peering), isRunning = IsEnabled && peering.IsActive && isEstablished && !isPaused;
         bool isRecent = report.IsConnected || Now - (report.DisconnectedAt ?? LeaderSince) < Grace;
         return new PeeringHealth
         {
@@ -38,7 +38,9 @@ internal readonly record struct PeeringHealthRules(bool IsEnabled, DateTimeOffse
             PeerDatacenter = peering.Remote?.Datacenter ?? "",
             Established = isEstablished,
             Healthy = isRunning && isRecent && report.ResourceErrors.Count == 0,
-            Problem = isEstablished ? DescribeProblem(peering, report) : "",
+            Paused = isPaused,
+            Problem = isPaused && IsEnabled ? "it is paused, because it was restored from another cluster's snapshot"
+                : isEstablished ? DescribeProblem(peering, report) : "",
             NeedsNewToken = isTerminated || (isRunning && report is { IsConnected: false, Obstacle: not PeeringObstacle.None }),
             Throttled = isRunning && report.IsThrottled,
             ResourceErrors = isRunning ? report.ResourceErrors : [],

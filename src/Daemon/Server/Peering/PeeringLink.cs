@@ -10,7 +10,7 @@ namespace Consul.Fast.Daemon.Server.Peering;
 /// removal. Thread safe.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle, and a stream may outlive the link's owner.")]
-internal sealed class PeeringLink(PeerContext context)
+internal sealed class PeeringLink(PeerContext context, ImportMemory memory)
 {
     private static readonly TimeSpan s_importBurst = TimeSpan.FromSeconds(10);
 
@@ -34,7 +34,12 @@ internal sealed class PeeringLink(PeerContext context)
     public PeerSessionOptions CreateOptions(ClusterPeering peering, string secret)
     {
         AgentConfig config = context.Server.Config;
-        return new(peering, secret, config.Node.Datacenter, config.Limits.Peering, _importRate) { Locality = config.Node.Locality };
+        return new(peering, secret, config.Node.Datacenter, config.Limits.Peering, _importRate)
+        {
+            Locality = config.Node.Locality,
+            Memory = memory,
+            PeerCount = context.State.PeeringCount,
+        };
     }
 
     public async ValueTask<IDisposable> EnterAsync()

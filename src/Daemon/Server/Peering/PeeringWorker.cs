@@ -34,7 +34,8 @@ internal sealed class PeeringWorker(PeerContext context, string id, PeeringLink 
             ClusterState state = context.State;
             watches.Clear();
             if (state.PeeringById(id, watches).Value is not { } peering) break;
-            string secret = peering is { IsActive: true, IsDialer: true } ? state.PeeringSecrets(id, watches)?.Active ?? "" : "";
+            bool dials = peering is { IsActive: true, IsDialer: true } && !state.IsPaused(peering);
+            string secret = dials ? state.PeeringSecrets(id, watches)?.Active ?? "" : "";
             // A new token starts without the backoff and the errors of the old one.
             if (secret != (dialer?.Secret ?? ""))
                 (dialer, link.Report) = (secret.Length > 0 ? new PeeringDialer(context, link, secret) : null, null);

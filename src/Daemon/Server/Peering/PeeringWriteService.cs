@@ -14,8 +14,8 @@ using Consul.Fast.Storage.Watches;
 namespace Consul.Fast.Daemon.Server.Peering;
 
 /// <summary>
-/// The RPCs that create and delete peerings, on the leader. Each ends with a single command, so a failed request changes nothing. The
-/// streams follow the stored records. Thread safe.
+/// The RPCs that create, resume and delete peerings, on the leader. Each ends with a single command, so a failed request leaves at most a
+/// <see cref="ProvisionalPeering"/>. The streams follow the stored records. Thread safe.
 /// </summary>
 internal sealed class PeeringWriteService(IServerContext server, LeaderGate gate, CommandProposer commands, IPeeringStreams streams)
 {
@@ -29,7 +29,8 @@ internal sealed class PeeringWriteService(IServerContext server, LeaderGate gate
     public void AddTo(MethodTable table) => table
         .Serve(PeeringMethods.GenerateToken, GenerateTokenAsync)
         .Serve(PeeringMethods.Establish, EstablishAsync)
-        .Serve(PeeringMethods.Delete, DeleteAsync);
+        .Serve(PeeringMethods.Delete, DeleteAsync)
+        .Serve(PeeringMethods.Resume, ResumeAsync);
 
     private async ValueTask<RpcResult<PeeringCreation>> GenerateTokenAsync(PeeringGenerateTokenRequest request)
     {
@@ -66,7 +67,8 @@ internal sealed class PeeringWriteService(IServerContext server, LeaderGate gate
         };
         error = await WriteAsync(peering, PeeringSecretsRequest.Generate(peering.Id, token.EstablishmentSecret));
         if (error is not null) return Fail(error);
-        return new PeeringCreation(PeeringTokenText.Encode(token), PeeringWarnings.ForToken(server.Config.Addresses, token));
+        string[] warnings = [PeeringWarnings.ForToken(server.Config.Addresses, token), PeeringWarnings.ForExports(state, peering.Name)];
+        return new PeeringCreation(PeeringTokenText.Encode(token), PeeringWarnings.Join(warnings));
     }
 
     private async ValueTask<RpcResult<PeeringCreation>> EstablishAsync(PeeringEstablishRequest request)
@@ -92,7 +94,7 @@ internal sealed class PeeringWriteService(IServerContext server, LeaderGate gate
             ? Fail(unwritten) : new PeeringCreation(PeeringToken: "", warning);
     }
 
-    private async ValueTask<RpcResult<bool>> DeleteAsync(PeeringRemovalRequest request)
+    private async ValueTask<RpcResult<bool>> DeleteAsync(PeeringNameRequest request)
     {
         // A new leader may not know the peering yet, and would acknowledge its deletion without deleting it.
         if (await gate.AwaitReadyAsync(CancellationToken.None) is { } notReady) return RpcResult<bool>.Fail(notReady);
@@ -100,6 +102,16 @@ internal sealed class PeeringWriteService(IServerContext server, LeaderGate gate
         if (server.Store.Current.Peering(request.Name, watches: null).Value is not { State: not PeeringState.Deleting } stored) return true;
         return await WriteAsync(stored.MarkDeleted(GoTime.From(server.Time.GetUtcNow().UtcDateTime)), secrets: null) is { } error
             ? RpcResult<bool>.Fail(error) : true;
+    }
+
+    /// <summary>Any write ends the pause, so the record is written unchanged.</summary>
+    private async ValueTask<RpcResult<bool>> ResumeAsync(PeeringNameRequest request)
+    {
+        if (await gate.AwaitReadyAsync(CancellationToken.None) is { } notReady) return RpcResult<bool>.Fail(notReady);
+        using IDisposable held = await streams.LockRecordsAsync();
+        ClusterState state = server.Store.Current;
+        if (state.Peering(request.Name, watches: null).Value is not { } stored) return false;
+        return state.IsPaused(stored) && await WriteAsync(stored, secrets: null) is { } error ? RpcResult<bool>.Fail(error) : true;
     }
 
     /// <summary>Returns the record that a token creates or replaces in the current state.</summary>

@@ -46,7 +46,8 @@ internal sealed class DeferredBootstrap : IAsyncDisposable
 
         if (path.Length == 0) return new DeferredBootstrap(server, snapshot: null);
         int? cap = server.Config.Server.MaxStateLevel;
-        InitialSnapshot snapshot = await InitialSnapshot.OpenAsync(path, storage.TemporaryDirectory, cap, cancellation);
+        InitialSnapshot snapshot = await InitialSnapshot.OpenAsync(
+            path, storage.TemporaryDirectory, cap, server.Config.Server.RestoreResumesPeerings, cancellation);
         if (snapshot.Content.Level > cap)
         {
             snapshot.Dispose();

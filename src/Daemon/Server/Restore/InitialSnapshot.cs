@@ -26,21 +26,28 @@ internal sealed class InitialSnapshot : IDisposable
     /// <summary>The highest state level whose content is restored.</summary>
     private readonly int _level = StateFeature.SupportedLevel;
 
+    /// <summary>The entry that pauses the peerings, or none.</summary>
+    private readonly SystemMetadataEntry[] _pause = [];
+
     /// <exception cref="InvalidDataException">The state cannot be restored.</exception>
-    private InitialSnapshot(ReadSnapshot read, WorkQueue files, int? maxStateLevel)
+    private InitialSnapshot(ReadSnapshot read, WorkQueue files, int? maxStateLevel, bool resumesPeerings)
     {
         (_read, _files) = (read, files);
         var compatibility = new SnapshotCompatibility();
-        _ = ScratchState.Restore(read.State, compatibility.Observe);
+        var peerings = new RestoredPeerings();
+        Action<object> observe = compatibility.Observe;
+        _ = ScratchState.Restore(read.State, observe + peerings.Observe);
         if (compatibility.Error is { } error) throw new InvalidDataException(error);
         read.State.Position = 0;
         bool omitsPeerings = maxStateLevel < ClusterPeering.Level && compatibility.MayOmitPeerings(SnapshotLevel.Measure(read.State));
         if (omitsPeerings) _level = SnapshotCompatibility.LevelWithoutPeerings;
         (UsesMesh, UsesPeering) = (compatibility.UsesMesh, compatibility.UsesPeering && !omitsPeerings);
+        if (peerings.AreFromBackup && !resumesPeerings) _pause = [RestoredPeerings.CreatePause(read.Meta.Index)];
         using DowngradedState state = OpenState();
-        Checksum = Convert.ToHexStringLower(SHA256.HashData(state), 0, ChecksumBytes);
+        using var paused = new StateWithMetadata(state, _pause);
+        Checksum = Convert.ToHexStringLower(SHA256.HashData(paused), 0, ChecksumBytes);
         Content = state.Level.Highest;
-        Warnings = [.. state.Warnings, .. compatibility.Warnings, .. compatibility.Notes];
+        Warnings = [.. state.Warnings, .. compatibility.Warnings, .. compatibility.Notes, .. _pause.Select(_ => peerings.Warning)];
         if (omitsPeerings) Warnings = [SnapshotCompatibility.DescribeOmittedPeerings($"max_state_level is {maxStateLevel}"), .. Warnings];
     }
 
@@ -65,7 +72,7 @@ internal sealed class InitialSnapshot : IDisposable
     /// <summary>Unpacks the file and restores it on trial.</summary>
     /// <exception cref="ConfigException">The file is unreadable or cannot be restored.</exception>
     public static async Task<InitialSnapshot> OpenAsync(
-        string path, string temporaryDirectory, int? maxStateLevel, CancellationToken cancellation)
+        string path, string temporaryDirectory, int? maxStateLevel, bool resumesPeerings, CancellationToken cancellation)
     {
         var files = new WorkQueue("initial-snapshot");
         ReadSnapshot? read = null;
@@ -73,7 +80,7 @@ internal sealed class InitialSnapshot : IDisposable
         {
             await using (FileStream archive = await files.RunAsync(() => File.OpenRead(path)))
                 read = await SnapshotArchive.ReadAsync(archive, temporaryDirectory, cancellation);
-            return await files.RunAsync(() => new InitialSnapshot(read, files, maxStateLevel));
+            return await files.RunAsync(() => new InitialSnapshot(read, files, maxStateLevel, resumesPeerings));
         }
         catch (Exception ex) when (ex is IOException or UnauthorizedAccessException or InvalidDataException or SnapshotFileException)
         {
@@ -104,6 +111,7 @@ internal sealed class InitialSnapshot : IDisposable
             StateWithMetadata.CreateEntry(SystemMetadataEntry.OlderServers, OlderServers.None.Format()),
             StateWithMetadata.CreateEntry(SystemMetadataEntry.RestoreGrace, ""),
             new SystemMetadataEntry(SystemMetadataEntry.LastRestore, "", Index, Index),
+            .. _pause,
         ]);
         await using ISnapshotSink sink = storage.Snapshots.Create(Index, First, configuration, First);
         complete.CopyTo(sink.Stream);

@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Agent.Certificates;
 using Consul.Fast.Daemon.Envoy.Resources;
 using Consul.Fast.Daemon.Grpc.Wire;
 using Consul.Fast.Daemon.Role;
@@ -14,7 +15,8 @@ namespace Consul.Fast.Daemon.Xds.Catalog;
 /// counts against the server's limit once it is authorized.
 /// </summary>
 /// <param name="mesh">The watcher whose sources are <see cref="CatalogSources"/>.</param>
-internal sealed class CatalogProxyOrigin(AdsStream stream, MeshWatcher mesh, IProxyCatalog catalog, CatalogProxyName name) : IProxyOrigin
+internal sealed class CatalogProxyOrigin(
+    AdsStream stream, MeshWatcher mesh, IProxyCatalog catalog, SigningQueue signings, CatalogProxyName name) : IProxyOrigin
 {
     private MeshWatch<ServedProxy>? _watch;
     private string? _permissionsVersion;
@@ -47,6 +49,11 @@ internal sealed class CatalogProxyOrigin(AdsStream stream, MeshWatcher mesh, IPr
         _permissionsVersion = caller.PermissionsVersion;
         return _watch = mesh.Watch(new ServedProxyQuery(ProxyId, version), new MeshReader(stream.HeaderToken, caller), stream.Wake);
     }
+
+    public MeshWatch<ServedProxy> WatchWithoutCertificates(ResolvedToken caller, EnvoyVersion version) => mesh.Watch(
+        new ServedProxyQuery(ProxyId, version, LacksCertificates: true), new MeshReader(stream.HeaderToken, caller), stream.Wake);
+
+    public void ExpediteCertificate(string service) => signings.Expedite(service);
 
     public bool TryBeginUpdate()
     {

@@ -26,7 +26,9 @@ internal sealed class CatalogSources(IProxyCatalog catalog, AgentCache cache, Se
 
     // Each pod has a new token, so the cache must not remember tokens for days.
     private readonly LeafCertificates _leaves =
-        new(cache, datacenter, cache.Time) { Retention = TimeSpan.FromHours(1), SigningSlots = new SemaphoreSlim(SigningsMax) };
+        new(cache, datacenter, cache.Time) { Retention = TimeSpan.FromHours(1), Signings = new SigningQueue(SigningsMax) };
+
+    public SigningQueue Signings => _leaves.Signings!;
 
     public Task FollowAsync(MeshQuery query, MeshReader reader, ISourceSink sink, CancellationToken stop)
     {

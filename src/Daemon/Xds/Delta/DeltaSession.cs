@@ -29,6 +29,7 @@ internal sealed class DeltaSession(AdsStream stream, Func<AdsStream, AdsNode, IP
     private MeshWatch<ResolvedToken>? _permissions;
     private MeshWatch<NodeService>? _registration;
     private MeshWatch<ServedProxy>? _proxy;
+    private CertificateWait? _wait;
     private ServedProxy? _latest;
     private ServedProxy? _served;
     private RejectionGauge? _rejections;
@@ -51,6 +52,7 @@ internal sealed class DeltaSession(AdsStream stream, Func<AdsStream, AdsNode, IP
     public void Dispose()
     {
         _origin?.Dispose();
+        _wait?.Dispose();
         _registration?.Dispose();
         _permissions?.Dispose();
         _rejections?.Dispose();
@@ -64,10 +66,12 @@ internal sealed class DeltaSession(AdsStream stream, Func<AdsStream, AdsNode, IP
         var old => throw new AdsException(GrpcCode.InvalidArgument, $"Envoy {old} is too old and is not supported by Consul"),
     };
 
+    private static string GetService(NodeService proxy) =>
+        proxy.Kind == ServiceKinds.ConnectProxy ? proxy.Proxy.DestinationServiceName : proxy.Service;
+
     private static void Admit(ResolvedToken caller, NodeService proxy)
     {
-        string service = proxy.Kind == ServiceKinds.ConnectProxy ? proxy.Proxy.DestinationServiceName : proxy.Service;
-        if (!caller.Authorizer.MayWrite(AccessResource.Service, service)) throw PermissionDenied();
+        if (!caller.Authorizer.MayWrite(AccessResource.Service, GetService(proxy))) throw PermissionDenied();
         if (proxy.Kind.Length == 0)
             throw new AdsException(GrpcCode.Internal, "failed to watch proxy service: service must be a sidecar proxy or gateway");
     }
@@ -86,10 +90,10 @@ internal sealed class DeltaSession(AdsStream stream, Func<AdsStream, AdsNode, IP
             if (stream.Node is null && stream.ReceivedBytes <= UncheckedBytesMax) continue;
 
             // The resources are read before the token, so that nothing is sent that was written after the token lost a permission.
-            ServedProxy? proxy = _proxy?.Value;
+            ServedProxy? proxy = _proxy?.Value, interim = _wait?.Proxy;
             ResolvedToken caller = await stream.AuthorizeAsync(stream.HeaderToken);
             if (!caller.Authorizer.MayWriteAny(AccessResource.Service)) throw PermissionDenied();
-            if (stream.Node is not { } node || !Refresh(node, caller, proxy)) continue;
+            if (stream.Node is not { } node || !Refresh(node, caller, proxy, interim)) continue;
             RetryRejected();
             while (_core.Next() is { } response) await stream.WriteAsync(response);
             _rejections ??= new RejectionGauge(stream.Metrics, time, node.Id);
@@ -106,7 +110,7 @@ internal sealed class DeltaSession(AdsStream stream, Func<AdsStream, AdsNode, IP
 
     /// <summary>Checks the caller's permission, and passes the proxy's current resources to the core.</summary>
     /// <returns>False while the proxy is not registered or its data is being loaded.</returns>
-    private bool Refresh(AdsNode node, ResolvedToken caller, ServedProxy? proxy)
+    private bool Refresh(AdsNode node, ResolvedToken caller, ServedProxy? proxy, ServedProxy? interim)
     {
         EnvoyVersion version = GetVersion(node);
         _origin ??= findOrigin(stream, node);
@@ -119,12 +123,13 @@ internal sealed class DeltaSession(AdsStream stream, Func<AdsStream, AdsNode, IP
         if (_origin.Watch(caller, version) is var watch && watch != _proxy)
         {
             _proxy = watch;
+            EndWait();
             stream.Wake();
             return false;
         }
 
         if (watch.Error is { } error) throw GenerationFailed(error);
-        if (proxy is null) return false;
+        if (proxy is null) return _latest is null && _core.IsResumed && RefreshWithoutCertificate(_origin, caller, version, interim);
         Admit(caller, proxy.Registration);
         if (!ReferenceEquals(proxy, _latest) && !_origin.TryBeginUpdate()) return false;
         if (_latest is null)
@@ -135,7 +140,24 @@ internal sealed class DeltaSession(AdsStream stream, Func<AdsStream, AdsNode, IP
         // Retained resources may belong to a service that the proxy represented earlier.
         Admit(caller, _served.Registration);
         _core.Update(_served.Resources!);
+        EndWait();
         return true;
+    }
+
+    private bool RefreshWithoutCertificate(IProxyOrigin origin, ResolvedToken caller, EnvoyVersion version, ServedProxy? interim)
+    {
+        _wait ??= new CertificateWait(stream, origin, caller, version);
+        if (interim is null) return false;
+        Admit(caller, interim.Registration);
+        _core.Update(interim.Resources!);
+        _wait.EnforceIntentions(_core.Withheld, GetService(interim.Registration));
+        return true;
+    }
+
+    private void EndWait()
+    {
+        _wait?.Dispose();
+        _wait = null;
     }
 
     /// <summary>
@@ -182,7 +204,8 @@ internal sealed class DeltaSession(AdsStream stream, Func<AdsStream, AdsNode, IP
         (_intervals, _inFlight) = (stream.Intervals, [.. _core.InFlight]);
         if (_registration?.Value is null)
             stream.Warn($"waiting for a proxy or gateway with this ID to be registered {_origin?.Location ?? "with this agent"}");
-        else if (_proxy?.Value is null) stream.Warn("waiting for the proxy's data from the servers");
+        else if (_proxy?.Value is null)
+            stream.Warn($"waiting for the proxy's {(_wait?.Proxy is null ? "data" : "certificate")} from the servers");
         else if (_inFlight.Intersect(previous).FirstOrDefault() is { } overdue)
             stream.Warn($"updates are paused until the client acknowledges response {overdue.Nonce} of type {overdue.Type}");
     }

@@ -20,6 +20,12 @@ internal interface IProxyOrigin : IDisposable
     /// <exception cref="AdsException">The stream must end.</exception>
     MeshWatch<ServedProxy> Watch(ResolvedToken caller, EnvoyVersion version);
 
+    /// <summary>Starts a watch of the resources that need no certificate, for the same caller. The origin does not dispose it.</summary>
+    MeshWatch<ServedProxy> WatchWithoutCertificates(ResolvedToken caller, EnvoyVersion version);
+
+    /// <summary>Moves the pending signing requests of a service ahead of the others.</summary>
+    void ExpediteCertificate(string service);
+
     /// <summary>Returns whether changed resources may be sent now. If not, the stream is woken when they may.</summary>
     bool TryBeginUpdate();
 }
@@ -37,6 +43,14 @@ internal sealed class LocalProxyOrigin(AdsStream stream, MeshWatcher mesh, strin
 
     public MeshWatch<ServedProxy> Watch(ResolvedToken caller, EnvoyVersion version) =>
         _watch ??= mesh.WatchProxy(proxyId, new ServedProxyQuery(proxyId, version), stream.Wake, stream.HeaderToken);
+
+    public MeshWatch<ServedProxy> WatchWithoutCertificates(ResolvedToken caller, EnvoyVersion version) =>
+        mesh.WatchProxy(proxyId, new ServedProxyQuery(proxyId, version, LacksCertificates: true), stream.Wake, stream.HeaderToken);
+
+    /// <summary>An agent sends the requests of its own proxies immediately.</summary>
+    public void ExpediteCertificate(string service)
+    {
+    }
 
     public bool TryBeginUpdate() => true;
 

@@ -15,7 +15,7 @@ namespace Consul.Fast.Daemon.Xds.Delta;
 /// <param name="Access">What the intentions of a sidecar allow, even if there is an error. Null for a gateway.</param>
 internal sealed record ServedProxy(NodeService Registration, ProxyResources? Resources, string? Error, AccessSummary? Access);
 
-internal sealed record ServedProxyQuery(string ProxyId, EnvoyVersion Version) : DerivedQuery<ServedProxy>
+internal sealed record ServedProxyQuery(string ProxyId, EnvoyVersion Version, bool LacksCertificates = false) : DerivedQuery<ServedProxy>
 {
     public override ServedProxy? Compute(IMeshSnapshot snapshot)
     {
@@ -23,7 +23,8 @@ internal sealed record ServedProxyQuery(string ProxyId, EnvoyVersion Version) : 
         AccessSummary? access = snapshot.Get(new SidecarAccessQuery(ProxyId));
         try
         {
-            return snapshot.Get(new ProxyQuery(ProxyId, Version)) is { } resources ? new(registration, resources, null, access) : null;
+            return snapshot.Get(new ProxyQuery(ProxyId, Version, LacksCertificates)) is { } resources
+                ? new(registration, resources, null, access) : null;
         }
         catch (ResourceException ex)
         {

@@ -31,13 +31,13 @@ internal sealed class ProxylessService(MeshWatcher watcher, Func<string> default
                 // The watches belong to one token, so the client must reconnect after the agent's default token has been replaced.
                 token ??= SelectToken(stream);
                 if (token != SelectToken(stream)) throw new AdsException(GrpcCode.Unavailable, "the token of the stream has changed");
-                await stream.AuthorizeAsync(token);
+                ResolvedToken caller = await stream.AuthorizeAsync(token);
 
                 // Wakes the loop when the token is deleted, which then ends the stream.
                 permissions ??= watcher.Watch(new PermissionsQuery(), token, stream.Wake);
                 foreach (WatchedSubscription subscription in subscriptions)
                 {
-                    subscription.UpdateWatches(token);
+                    subscription.UpdateWatches(token, caller);
                     DiscoveryResponse? response = subscription == routes
                         ? rollouts.TakeResponse(routes.Read) : subscription.State.TakeResponse(subscription.Read);
                     if (response is not null) await stream.WriteAsync(response);

@@ -20,7 +20,7 @@ internal sealed class RouteRollouts(Subscription routes, Subscription assignment
         }
 
         TimeSpan now = time.GetElapsedTime(_start);
-        DiscoveryResponse? response = routes.TakeResponse(name => Advance(name, read(name)?.Routes, now));
+        DiscoveryResponse? response = routes.TakeResponse(name => Advance(name, read(name), now));
         _timer?.Dispose();
         _timer = _rollouts.Values.Select(static rollout => rollout.Deadline).Where(deadline => deadline > now).Min() is { } next
             ? time.CreateTimer(_ => wake(), state: null, next - now, Timeout.InfiniteTimeSpan) : null;
@@ -29,9 +29,9 @@ internal sealed class RouteRollouts(Subscription routes, Subscription assignment
 
     public void Dispose() => _timer?.Dispose();
 
-    private ProxylessResource? Advance(string name, ClientRoutes? configured, TimeSpan now)
+    private ProxylessResource? Advance(string name, ProxylessResource? resource, TimeSpan now)
     {
-        if (configured is null) return null;
+        if (resource?.Routes is not { } configured) return resource;
         if (!_rollouts.TryGetValue(name, out RouteRollout? rollout)) _rollouts[name] = rollout = new RouteRollout(assignments);
         return rollout.Advance(configured, now);
     }

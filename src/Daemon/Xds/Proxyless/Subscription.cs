@@ -53,30 +53,32 @@ internal sealed class Subscription(ResourceType type)
     /// <param name="read">Returns the current resource for a requested name, or null if it is not loaded.</param>
     public DiscoveryResponse? TakeResponse(Func<string, ProxylessResource?> read)
     {
-        List<(Entry Entry, ProxylessResource Next)>? updates = null;
+        List<(string Name, Entry Entry, ProxylessResource Next)>? updates = null;
         foreach ((string name, Entry entry) in _entries)
         {
             ProxylessResource? next = read(name) is { } current && Supersedes(current, entry) ? current : entry.Sent;
             if (next is null && NeedsAllResources) return null;
-            if (next is not null && !ReferenceEquals(next, entry.Sent)) (updates ??= []).Add((entry, next));
+            if (next is not null && !ReferenceEquals(next, entry.Sent)) (updates ??= []).Add((name, entry, next));
         }
 
         if (updates is null) return null;
-        List<XdsResource> changed = [];
-        foreach ((Entry entry, ProxylessResource next) in updates)
+        List<string> changed = [];
+        foreach ((string name, Entry entry, ProxylessResource next) in updates)
         {
-            if (!next.Resource.Equals(entry.Sent?.Resource)) changed.Add(next.Resource);
+            if (!next.Resource.Equals(entry.Sent?.Resource)) changed.Add(name);
             entry.Sent = next;
             entry.MayHaveHadEndpoints |= !next.IsEmpty;
         }
 
         if (changed.Count == 0) return null;
-        IReadOnlyList<XdsResource> resources =
-            new ResourceSet(NeedsAllResources ? _entries.Values.Select(static entry => entry.Sent!.Resource) : changed).Items;
+        IReadOnlyList<XdsResource> resources = new ResourceSet((NeedsAllResources ? Names : changed).Select(GetSent)).Items;
         byte[] hash = SHA256.HashData(Encoding.ASCII.GetBytes(string.Concat(resources.Select(static resource => resource.Version))));
         string nonce = (++_responses).ToString("x8", CultureInfo.InvariantCulture);
         return new DiscoveryResponse(type, Convert.ToHexStringLower(hash), nonce, resources);
     }
+
+    private XdsResource GetSent(string name) => _entries[name].Sent is var sent && ReferenceEquals(sent, ProxylessResource.Denied)
+        ? new ProxylessQuery(type, name).CreateDenied() : sent!.Resource;
 
     private static bool Supersedes(ProxylessResource current, Entry entry)
     {

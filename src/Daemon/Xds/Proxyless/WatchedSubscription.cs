@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Envoy.Proxyless;
 using Consul.Fast.Daemon.Envoy.Resources;
 using Consul.Fast.Daemon.Grpc.Wire;
@@ -9,7 +10,17 @@ namespace Consul.Fast.Daemon.Xds.Proxyless;
 /// <summary>Watches the resources that one stream has requested of one type. Not thread safe.</summary>
 internal sealed class WatchedSubscription(ResourceType type, MeshWatcher watcher, Action changed) : IDisposable
 {
+    /// <summary>
+    /// How many names are watched although the token cannot read their service. Another datacenter may allow it, and a watched name
+    /// lets a client drop the endpoints that it has from an earlier stream. Further names cost no more than their text.
+    /// </summary>
+    internal const int DeniedWatchesMax = 16;
+
     private readonly Dictionary<string, MeshWatch<ProxylessResource>> _watches = [];
+
+    /// <summary>The watched names that were denied when they were requested.</summary>
+    private readonly HashSet<string> _denied = [];
+    private (ICollection<string>? Names, string? Permissions) _admitted;
 
     public ResourceType Type => type;
 
@@ -25,16 +36,12 @@ internal sealed class WatchedSubscription(ResourceType type, MeshWatcher watcher
                 + $"whose names have at most {Subscription.MaxCharacters} characters in total");
     }
 
-    /// <summary>Watches exactly the requested names.</summary>
+    /// <summary>Watches the requested names that the caller may read, and no others than the requested ones.</summary>
     /// <param name="token">The same for every call.</param>
     /// <exception cref="AdsException">A resource cannot be generated.</exception>
-    public void UpdateWatches(string token)
+    public void UpdateWatches(string token, ResolvedToken caller)
     {
-        foreach (string name in State.Names)
-        {
-            if (!_watches.ContainsKey(name)) _watches[name] = watcher.Watch(new ProxylessQuery(type, name), token, changed);
-        }
-
+        if (_admitted != (State.Names, caller.PermissionsVersion)) Admit(token, caller);
         foreach ((string name, MeshWatch<ProxylessResource> watch) in _watches)
         {
             if (!State.Names.Contains(name))
@@ -49,11 +56,30 @@ internal sealed class WatchedSubscription(ResourceType type, MeshWatcher watcher
         }
     }
 
-    /// <summary>Returns the current resource for a watched name, or null if it is not loaded.</summary>
-    public ProxylessResource? Read(string name) => _watches[name].Value;
+    /// <summary>Returns the current resource for a requested name, or null if it is not loaded.</summary>
+    public ProxylessResource? Read(string name) =>
+        _watches.TryGetValue(name, out MeshWatch<ProxylessResource>? watch) ? watch.Value : ProxylessResource.Denied;
 
     public void Dispose()
     {
         foreach (MeshWatch<ProxylessResource> watch in _watches.Values) watch.Dispose();
+    }
+
+    private void Admit(string token, ResolvedToken caller)
+    {
+        _admitted = (State.Names, caller.PermissionsVersion);
+        _denied.RemoveWhere(name => !State.Names.Contains(name));
+        foreach (string name in State.Names.Where(name => !_watches.ContainsKey(name)))
+        {
+            var query = new ProxylessQuery(type, name);
+            if (query.ParseListener(watcher.Agent) is not { } listener
+                || !caller.Authorizer.MayRead(AccessResource.Service, listener.Service))
+            {
+                if (_denied.Count == DeniedWatchesMax) continue;
+                _denied.Add(name);
+            }
+
+            _watches[name] = watcher.Watch(query, token, changed);
+        }
     }
 }

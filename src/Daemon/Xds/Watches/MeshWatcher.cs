@@ -24,11 +24,14 @@ internal sealed class MeshWatcher : IMeshGraphHost, IDisposable
     {
         _graph = new MeshGraph(agent, this);
         _logger = logger;
+        Agent = agent;
         Sources = sources;
         Time = time;
         Log = new WatchLog(logger, time);
         Stopping = _stop.Token;
     }
+
+    public MeshAgent Agent { get; }
 
     internal IMeshSources Sources { get; }
 

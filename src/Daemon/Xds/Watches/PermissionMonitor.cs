@@ -3,15 +3,15 @@ using Consul.Fast.Daemon.Acl;
 namespace Consul.Fast.Daemon.Xds.Watches;
 
 /// <summary>
-/// Detects changes to the permissions of tokens, which end no blocking query. All waiters for a token share one poll of the ACL cache, so
-/// the servers get one request per TTL. Thread safe.
+/// Detects changes to the permissions of tokens, which end no blocking query. All waiters for a token share one observer. On a server that
+/// stores the token, it watches the state. Elsewhere it polls the ACL cache, so the servers get one request per TTL. Thread safe.
 /// </summary>
 internal sealed class PermissionMonitor(DeliveryAuthorizer authorizer, TimeProvider time)
 {
     internal static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<(string Secret, string? Version), Poll> _polls = [];
+    private readonly Dictionary<(string Secret, string? Version), Observer> _observers = [];
 
     /// <summary>Reports the token's permissions and their changes until cancelled.</summary>
     public async Task FollowAsync(string secret, ISourceSink sink, CancellationToken stop)
@@ -54,38 +54,57 @@ internal sealed class PermissionMonitor(DeliveryAuthorizer authorizer, TimeProvi
     private async Task<ResolvedToken?> WaitForChangeAsync(string secret, ResolvedToken? known, CancellationToken stop)
     {
         (string, string?) key = (secret, known?.PermissionsVersion);
-        Poll? poll;
+        Observer? observer;
         lock (_gate)
         {
-            if (!_polls.TryGetValue(key, out poll)) _polls[key] = poll = new Poll(Task.Run(() => PollAsync(key), CancellationToken.None));
-            poll.Waiters++;
+            if (!_observers.TryGetValue(key, out observer))
+                _observers[key] = observer = new Observer(cancellation => ObserveAsync(secret, known, cancellation));
+            observer.Waiters++;
         }
 
-        await ((Task)poll.Change.WaitAsync(stop)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        lock (_gate) poll.Waiters--;
-        return stop.IsCancellationRequested ? null : await poll.Change;
-    }
-
-    private async Task<ResolvedToken?> PollAsync((string Secret, string? Version) key)
-    {
-        while (true)
+        await ((Task)observer.Change.WaitAsync(stop)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        bool isLast;
+        lock (_gate)
         {
-            await Task.Delay(Interval, time);
-            lock (_gate)
-            {
-                if (_polls[key].Waiters == 0 && _polls.Remove(key)) return null;
-            }
+            // A later waiter must not get the result of a completed observer, which may be outdated.
+            isLast = --observer.Waiters == 0;
+            if ((isLast || observer.Change.IsCompleted) && _observers.GetValueOrDefault(key) == observer) _observers.Remove(key);
+        }
 
-            if (await ResolveAsync(key.Secret) is not { } token || token.PermissionsVersion == key.Version) continue;
-            lock (_gate) _polls.Remove(key);
-            return token;
+        if (isLast) observer.Dispose();
+        return stop.IsCancellationRequested ? null : await observer.Change;
+    }
+
+    private async Task<ResolvedToken?> ObserveAsync(string secret, ResolvedToken? known, CancellationToken stop)
+    {
+        for (ResolvedToken? current = known; ;)
+        {
+            Task wait = authorizer.WaitForChange(current, stop) ?? Task.Delay(Interval, time, stop);
+            await wait.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (stop.IsCancellationRequested) return null;
+            current = await ResolveAsync(secret);
+            if (current is not null && current.PermissionsVersion != known?.PermissionsVersion) return current;
         }
     }
 
-    private sealed class Poll(Task<ResolvedToken?> change)
+    private sealed class Observer : IDisposable
     {
-        public Task<ResolvedToken?> Change => change;
+        private readonly CancellationTokenSource _stop = new();
+
+        public Observer(Func<CancellationToken, Task<ResolvedToken?>> observe)
+        {
+            CancellationToken stop = _stop.Token;
+            Change = Task.Run(() => observe(stop), CancellationToken.None);
+        }
+
+        public Task<ResolvedToken?> Change { get; }
 
         public int Waiters { get; set; }
+
+        public void Dispose()
+        {
+            _stop.Cancel();
+            _stop.Dispose();
+        }
     }
 }

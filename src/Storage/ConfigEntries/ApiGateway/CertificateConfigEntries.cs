@@ -1,3 +1,4 @@
+using Consul.Fast.Net.Text;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.ConfigEntries;
@@ -15,7 +16,8 @@ public sealed partial record InlineCertificateConfigEntry : ConfigEntryBase, ICo
 
     public string PrivateKey { get; init; } = "";
 
-    IConfigEntry IConfigEntry.Normalize() => this;
+    IConfigEntry IConfigEntry.Normalize() =>
+        this with { Certificate = PemText.Normalize(Certificate), PrivateKey = PemText.Normalize(PrivateKey) };
 
     string? IConfigEntry.Check() => InlineCertificateRules.Check(this);
 }

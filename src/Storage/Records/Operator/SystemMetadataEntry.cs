@@ -29,6 +29,9 @@ public sealed record SystemMetadataEntry(string Key, string Value, ulong CreateI
     /// <summary>The key that exists while a cluster that was bootstrapped from a snapshot waits for its agents to join.</summary>
     public const string RestoreGrace = "restore-grace";
 
+    /// <summary>The key for the index of another cluster's snapshot. The peerings that have not been written since are paused.</summary>
+    public const string PeeringsPausedThrough = "peerings-paused-through";
+
     /// <summary>The key for the cluster's state level, a decimal number. Absent at level 0.</summary>
     public const string StateLevel = "state-level";
 

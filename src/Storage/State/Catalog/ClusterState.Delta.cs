@@ -1,4 +1,5 @@
 using System.Text;
+using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.Tables;
 using Consul.Fast.Storage.Watches;
 
@@ -6,9 +7,10 @@ namespace Consul.Fast.Storage.State;
 
 /// <summary>What differs between two states, for a reader that follows many services.</summary>
 /// <param name="Services">The lowercased names of the services whose instances, nodes or checks may differ.</param>
-/// <param name="HasRegistrations">Whether an instance may have been registered, changed or deregistered.</param>
-/// <param name="HasConfigEntries">Whether a config entry may have changed.</param>
-public sealed record CatalogDelta(IReadOnlyList<string> Services, bool HasRegistrations, bool HasConfigEntries);
+/// <param name="MeshServices">The services whose proxies, Connect-native instances or gateways may differ.</param>
+/// <param name="ConfigEntries">One version of each config entry that differs.</param>
+public sealed record CatalogDelta(
+    IReadOnlyList<string> Services, IReadOnlyList<string> MeshServices, IReadOnlyList<IConfigEntry> ConfigEntries);
 
 /// <summary>Comparison of the catalog with an earlier state.</summary>
 public sealed partial class ClusterState
@@ -34,9 +36,16 @@ public sealed partial class ClusterState
                 services.Add(Encoding.UTF8.GetString(change.Key.AsSpan(s_serviceIndexPrefix.Length)));
         }
 
-        bool isRestored = Logs != earlier.Logs;
-        return new CatalogDelta(
-            services, isRestored || IndexOf(IndexNames.Services) != earlier.IndexOf(IndexNames.Services),
-            isRestored || IndexOf(IndexNames.ConfigEntries) != earlier.IndexOf(IndexNames.ConfigEntries));
+        IEnumerable<string> meshServices = FindChangedRows(earlier.Tables.ServicesByConnect, Tables.ServicesByConnect)
+            .Select(static row => ServiceWriter.ConnectName(row)!)
+            .Concat(FindChangedRows(earlier, GatewayServices.ByService).Select(static link => link.Service));
+        return new CatalogDelta(services, [.. meshServices], [.. FindChangedRows(earlier, ConfigEntryWriter.Table)]);
     }
+
+    private static IEnumerable<T> FindChangedRows<T>(ByteMap<T> before, ByteMap<T> after)
+        where T : class =>
+        ReferenceEquals(before, after) ? [] : ByteMapDiff.Compare(before, after).Select(static change => change.After ?? change.Before!);
+
+    private IEnumerable<T> FindChangedRows<T>(ClusterState earlier, GenericTable<T> table)
+        where T : class => FindChangedRows(earlier.Tables.Generic.Get(table), Tables.Generic.Get(table));
 }

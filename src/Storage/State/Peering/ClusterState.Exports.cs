@@ -39,12 +39,29 @@ public sealed partial class ClusterState
         if (names.Count == 0) return new(index, names);
         // A few wide watches cost less than several for each of thousands of services.
         watches?.AddTable(WatchTable.ConnectServices);
-        var source = new ConfigEntrySource(this, watches);
-        var configured = new HashSet<string>(
-            ConfigEntryGraph.ChainKinds.SelectMany(source.GetByKind).Select(static entry => entry.Name), StringComparer.OrdinalIgnoreCase);
-        configured.UnionWith(Rows(GatewayServices.ByService, [], watches)
-            .Where(static link => link.GatewayKind == ServiceKinds.TerminatingGateway).Select(static link => link.Service));
-        return new(index, [.. names.Where(name => configured.Contains(name) || HasMeshInstances(name))]);
+        watches?.AddPrefix(WatchTable.Generic, GatewayServices.ByService.GetTopic([]));
+        _ = ConfigEntries(ConfigEntryGraph.ChainKinds, watches);
+        return new(index, [.. names.Where(IsInMesh)]);
+    }
+
+    /// <summary>Returns whether <see cref="ExportedMeshServices"/> includes a service once it is exported.</summary>
+    public bool IsInMesh(string service) => HasMeshInstances(service) || HasRoutingEntries(service)
+        || Rows(GatewayServices.ByService, RowKey.GetScope(service), watches: null)
+            .Any(static link => link.GatewayKind == ServiceKinds.TerminatingGateway);
+
+    /// <summary>Returns whether a service has a router, a splitter or a resolver, and so may depend on other services' entries.</summary>
+    public bool HasRoutingEntries(string service) =>
+        ConfigEntryGraph.ChainKinds.Any(kind => ConfigEntry(kind, service, watches: null).Value is not null);
+
+    /// <summary>Returns the names that the entry lists for a peer, which may include the wildcard.</summary>
+    public IEnumerable<string> ListedExports(string peer) =>
+        GetExports(watches: null).Where(export => GetPeers(export).Contains(peer)).Select(static export => export.Name);
+
+    /// <summary>Returns whether the wildcard exports a service.</summary>
+    public bool MatchesExportWildcard(string service)
+    {
+        ArgumentNullException.ThrowIfNull(service);
+        return IsExportable(service) && IsTypical(service);
     }
 
     /// <summary>Returns the active peerings that a service is exported to by name or by the wildcard, ordered by name.</summary>

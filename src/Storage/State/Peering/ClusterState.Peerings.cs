@@ -1,3 +1,4 @@
+using System.Globalization;
 using Consul.Fast.Storage.ConfigEntries.Core;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.Tables;
@@ -29,6 +30,12 @@ public sealed partial class ClusterState
     public bool AwaitsPeeringCleanup(string name, WatchSet? watches) => Peering(name, watches).Value is { IsActive: false } ended
         && (ended.State == PeeringState.Deleting || TrustBundle(name, watches).Value is not null
             || ImportingPeers(watches).Contains(name, StringComparer.OrdinalIgnoreCase));
+
+    /// <summary>Returns whether a peering comes from another cluster's snapshot, and must not connect until it is written again.</summary>
+    public bool IsPaused(ClusterPeering peering) => peering is { IsActive: true }
+        && ulong.TryParse(
+            SystemMetadata(SystemMetadataEntry.PeeringsPausedThrough, watches: null), CultureInfo.InvariantCulture, out ulong index)
+        && peering.ModifyIndex <= index;
 
     /// <param name="id">The local ID of the peering.</param>
     public PeeringSecrets? PeeringSecrets(string id, WatchSet? watches) => Row(PeeringTables.Secrets, RowKey.FromName(id), watches);

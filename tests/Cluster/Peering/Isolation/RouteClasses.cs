@@ -117,7 +117,8 @@ internal static class RouteClasses
     public static readonly string[] Skipped =
     [
         // These describe the imports. The test restores a snapshot instead.
-        "/v1/peerings", "/v1/peering/", "/v1/peering/token", "/v1/peering/establish", "/v1/operator/peering-health", "/v1/snapshot",
+        "/v1/peerings", "/v1/peering/", "/v1/peering/token", "/v1/peering/establish", "/v1/operator/peering-health",
+        "/v1/operator/peering-resume/", "/v1/snapshot",
         // These have no access to the catalog.
         .. """
         / /ui/ /robots.txt /api/ /debug/pprof/ /v1/acl/auth-method /v1/acl/auth-method/ /v1/acl/binding-rule /v1/acl/binding-rule/

@@ -65,6 +65,21 @@ public sealed class PeeringCommandTests
     }
 
     [Fact]
+    public async Task Token_after_an_at_sign_is_not_printed()
+    {
+        using var agent = new StubAgent();
+        CliRun run = await agent.Run("peering", "establish", "-name=east", "-peering-token=@eyJDQSI6c2VjcmV0");
+        Assert.Equal((1, "Error reading the peering token: @ must be followed by a file name; pass the token itself without @\n"), (run.Exit, run.Error));
+    }
+
+    [Fact]
+    public async Task Resume_names_the_peering()
+    {
+        using StubAgent agent = new StubAgent().Respond("PUT /v1/operator/peering-resume/east", "");
+        Assert.Equal("Resumed peering east\n", (await agent.Run("peering", "resume", "-name=east")).Out);
+    }
+
+    [Fact]
     public async Task Export_adds_only_the_missing_consumers_with_check_and_set()
     {
         using StubAgent agent = new StubAgent().Respond(Entry, GetOutput("config read")).Respond("PUT /v1/config?cas=145", "true");
@@ -120,7 +135,7 @@ public sealed class PeeringCommandTests
                 [{"Name":"a","State":"FAILING","Problem":"the connection was lost","LastError":"refused\u001b","LastErrorTime":"T"},
                  {"Name":"b","State":"FAILING","Problem":"gone","NeedsNewToken":true},
                  {"Name":"c","State":"ACTIVE","ResourceErrors":["web is too large"],"Throttled":true,"ImportedServices":2},
-                 {"Name":"d","State":"PENDING"}]
+                 {"Name":"d","State":"PENDING"},{"Name":"e","State":"PENDING","Problem":"paused","Paused":true}]
                 """)
             .Respond(Entry, """{"Services":[{"Name":"consul","Consumers":[{"Peer":"a"},{"Peer":"B"}]}]}""");
         CliRun run = await agent.Run("doctor", "-only=peering");
@@ -131,6 +146,7 @@ public sealed class PeeringCommandTests
                 "WARNING   peering: peering b is FAILING: gone. Connect it with a new token, or delete it",
                 "WARNING   peering: peering c is incomplete: web is too large",
                 "WARNING   peering: imports from c lag, because they exceed limits.peering_import_rate",
+                "WARNING   peering: peering e is PENDING: paused. Resume it only if that cluster no longer runs",
                 "ADVISORY  peering: the exported-services entry lists the service consul, which is never exported",
                 "ADVISORY  peering: the exported-services entry names peerings that do not exist: B",
                 "NOTE      peering: peering d is PENDING: no token has been used for it yet",

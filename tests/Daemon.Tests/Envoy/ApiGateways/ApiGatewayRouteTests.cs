@@ -9,6 +9,34 @@ public sealed class ApiGatewayRouteTests : ApiGatewayFixture
     public ApiGatewayRouteTests() => WriteGateway("""{"Name":"web","Port":80,"Protocol":"http"}""");
 
     [Fact]
+    public void Host_names_with_the_same_routes_share_a_virtual_host_in_a_large_gateway()
+    {
+        WriteRoute("many", Repeat(200, """{"Matches":[{"Path":{"Match":"prefix","Value":"/p#"}}],"Services":[{"Name":"v1"}]}"""), hosts: Repeat(1000, "\"h#.test\""));
+        WriteRoute("one", hosts: "\"h1.test\"");
+        Assert.Equal(
+            [(2 * 999, 200), (2, 201)],
+            VirtualHosts().Select(static host => (host!["domains"]!.AsArray().Count, host["routes"]!.AsArray().Count)));
+    }
+
+    [Fact]
+    public void Route_that_expands_beyond_the_limit_is_left_out_alone()
+    {
+        string rule = $$"""{"Matches":[{{Repeat(300, """{"Path":{"Match":"exact","Value":"/#"}}""")}}],"Services":[{{Repeat(300, """{"Name":"v2"}""")}}]}""";
+        WriteRoute("a-large", rule);
+        WriteRoute("small");
+        Assert.Single(HostRoutes());
+        Assert.Contains(Snapshot.Warnings, static warning => warning.Contains("http-route a-large: failed to bind route to gateway gw: the route expands to at least 90301", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Route_that_other_routes_multiply_counts_once_for_each_combination()
+    {
+        WriteRoute("large", Repeat(200, """{"Services":[{"Name":"v2"}]}"""), hosts: Repeat(200, "\"h#.test\""));
+        for (int i = 0; i < 200; i++) WriteRoute($"small{i}", hosts: $"\"h{i}.test\"");
+        Assert.Equal(Enumerable.Repeat(1, 200), VirtualHosts().Select(static host => host!["routes"]!.AsArray().Count));
+    }
+
+    [Fact]
     public void Weights_of_a_splitter_are_multiplied_and_a_router_is_ignored()
     {
         Snapshot.Write(
@@ -171,4 +199,8 @@ public sealed class ApiGatewayRouteTests : ApiGatewayFixture
     }
 
     private static string Describe(JsonNode? host) => $"{string.Join(',', host!["domains"]!.AsArray())} {host["routes"]!.AsArray().Count}";
+
+    /// <summary>Joins copies of a JSON value, with their numbers in place of <c>#</c>.</summary>
+    private static string Repeat(int count, string json) =>
+        string.Join(',', Enumerable.Range(0, count).Select(number => json.Replace("#", $"{number}", StringComparison.Ordinal)));
 }

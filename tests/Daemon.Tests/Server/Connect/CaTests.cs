@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using System.Text.Json;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Pki;
@@ -31,6 +32,52 @@ public sealed class CaTests : IAsyncLifetime
     {
         await _ca.StopAsync();
         await _server.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task Indented_root_is_published_so_that_any_parser_reads_it()
+    {
+        using SigningKey key = SigningKey.Create();
+        var id = new SpiffeSigning(_server.Store.Current.ActiveCaRoot!.ExternalTrustDomain);
+        string root = MeshCa.CreateRoot(key.Export(), "own", id, 1, DateTimeOffset.UtcNow.AddHours(-1));
+        string body = JsonSerializer.Serialize(
+            new { Provider = "consul", Config = new { RootCert = Indent(root), PrivateKey = Indent(key.Export()) } });
+        Assert.Equal("", (await _server.PutAsync("/v1/connect/ca/configuration", body)).Body);
+        Assert.Equal(root, _server.Store.Current.ActiveCaRoot!.RootCert);
+
+        // Earlier releases stored the text unchanged.
+        await _ca.StopAsync();
+        var roots = _server.Store.Current.CaRoots(watches: null);
+        await _server.Commands.ProposeAsync(new CARequest
+        {
+            Op = CARequest.SetRoots,
+            Index = roots.Index,
+            Roots = [.. roots.Value.Select(static each => each with { RootCert = Indent(each.RootCert) })],
+        });
+        Assert.NotEqual(root, _server.Store.Current.ActiveCaRoot!.RootCert);
+        Assert.Null(await _ca.StartAsync(CancellationToken.None));
+        Assert.Equal((root, default), (_server.Store.Current.ActiveCaRoot!.RootCert, _ca.GetHealth()));
+
+        static string Indent(string pem) => "    " + pem.Replace("\n", "\n    ", StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Rotation_that_the_current_root_cannot_vouch_for_must_be_forced()
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest("CN=leaves only", key, HashAlgorithmName.SHA256);
+        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, hasPathLengthConstraint: true, 0, critical: true));
+        request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
+        using X509Certificate2 root = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddHours(-1), DateTimeOffset.UtcNow.AddYears(1));
+        Assert.Equal("", await ConfigureAsync(new { RootCert = root.ExportCertificatePem(), PrivateKey = key.ExportECPrivateKeyPem() }, false));
+
+        Assert.Contains("services that trust only the current root would reject them", await ConfigureAsync(new { }, false), StringComparison.Ordinal);
+        Assert.Equal(CertificateText.Fingerprint(root), _server.Store.Current.ActiveCaRoot!.Id);
+        Assert.Equal("", await ConfigureAsync(new { }, true));
+
+        async Task<string> ConfigureAsync(object config, bool isForced) => (await _server.PutAsync(
+            "/v1/connect/ca/configuration",
+            JsonSerializer.Serialize(new { Provider = "consul", Config = config, ForceWithoutCrossSigning = isForced }))).Body;
     }
 
     [Fact]
@@ -283,7 +330,7 @@ public sealed class CaTests : IAsyncLifetime
     private static string NewKey()
     {
         using SigningKey key = SigningKey.Create();
-        return System.Text.Json.JsonSerializer.Serialize(key.Export());
+        return JsonSerializer.Serialize(key.Export());
     }
 
     internal static async Task<CertificateAuthority> StartAsync(TestServer server, bool serves = true)

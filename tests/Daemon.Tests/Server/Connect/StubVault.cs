@@ -36,6 +36,9 @@ internal sealed class StubVault(TimeProvider time)
     /// <summary>The fields of the token's lookup.</summary>
     public object Token { get; set; } = new { ttl = 0, creation_ttl = 0 };
 
+    /// <summary>The maximum TTL of the root mounts.</summary>
+    public TimeSpan? IntermediateTtlMax { get; set; }
+
     /// <summary>Signs leaf certificates instead of the issuer.</summary>
     public Func<SigningRequest, string>? Forge { get; set; }
 
@@ -56,7 +59,7 @@ internal sealed class StubVault(TimeProvider time)
         [var mount, "root", "generate", _] => new { data = new { certificate = GenerateRoot(mount, body!) } },
         [var mount, "root", "sign-intermediate"] => new
         {
-            data = new { certificate = _roots[mount].Ca.SignIntermediate(ReadCsr(body!), ++_serial, ReadTtl(body!), time.GetUtcNow()) },
+            data = new { certificate = _roots[mount].Ca.SignIntermediate(ReadCsr(body!), ++_serial, IntermediateTtlMax ?? ReadTtl(body!), time.GetUtcNow()) },
         },
         [var mount, "root", "sign-self-issued"] => new
         {

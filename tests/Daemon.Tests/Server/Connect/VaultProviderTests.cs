@@ -229,6 +229,95 @@ public sealed class VaultProviderTests : IAsyncLifetime
         Assert.Null((await SignAsync()).Error);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Change_whose_certificates_are_unusable_is_rejected(bool maySelectIssuer)
+    {
+        await UseVaultAsync();
+        CARoot before = Root;
+        _vault.Fail = path => !maySelectIssuer && path.StartsWith("int/issuer/default/sign", StringComparison.Ordinal) ? (403, Denied) : null;
+        _vault.Forge = csr => _vault.GetIssuer("key1").SignLeaf(csr, new SpiffeService("x.consul", "dc1", "db"), 1, TimeSpan.FromHours(1), _time.GetUtcNow());
+        Assert.StartsWith("the CA could not sign usable certificates afterwards", await ConfigureAsync(root: "other"), StringComparison.Ordinal);
+
+        _vault.Forge = null;
+        Assert.Equal((before, "key1"), (Root, _vault.DefaultIssuer));
+        Assert.Null((await SignAsync()).Error);
+    }
+
+    [Fact]
+    public async Task Intermediate_that_would_expire_before_a_leaf_is_not_imported()
+    {
+        _vault.IntermediateTtlMax = TimeSpan.FromHours(24);
+        Assert.Contains("sooner than LeafCertTTL allows", await ConfigureAsync(), StringComparison.Ordinal);
+        Assert.Empty(_vault.Issuers);
+        Assert.Null((await SignAsync()).Error);
+    }
+
+    [Theory]
+    [InlineData(400)]
+    [InlineData(500)]
+    public async Task Issuer_that_cannot_sign_is_reported_and_replaced(int status)
+    {
+        await UseVaultAsync();
+        _vault.Fail = path => path.StartsWith("int/issuer/key", StringComparison.Ordinal) && path.EndsWith("leaf-cert", StringComparison.Ordinal) ? (status, "revoked") : null;
+        Assert.Contains("revoked", (await SignAsync()).Error, StringComparison.Ordinal);
+        await AdvanceUntilAsync(TimeSpan.FromMilliseconds(200), () => _ca.GetHealth().Warning?.Contains("failed to replace", StringComparison.Ordinal) == true);
+        Assert.Contains("revoked", _ca.GetHealth().Error, StringComparison.Ordinal);
+        Assert.Equal((_vault.Issuers["key1"], 2), (_ca.Active!.Intermediate, _vault.Issuers.Count));
+
+        DateTimeOffset failed = _time.GetUtcNow();
+        _vault.Fail = path => path == "int/issuer/key1/sign/leaf-cert" ? (status, "revoked") : null;
+        await AdvanceUntilAsync(TimeSpan.FromSeconds(8), () => _ca.Active!.Intermediate == _vault.Issuers.GetValueOrDefault("key3") && _ca.GetHealth() == default);
+        Assert.True(_time.GetUtcNow() - failed > TimeSpan.FromMinutes(9));
+        Assert.Null((await SignAsync()).Error);
+    }
+
+    [Fact]
+    public async Task Denial_causes_a_new_login_and_is_the_reason_for_failed_requests()
+    {
+        const string Login = "PUT auth/approle/login";
+        await UseVaultAsync("""  "AuthMethod":{"Type":"approle","Params":{"role_id":"r"}}""");
+        await _ca.StopAsync();
+        _vault.Fail = path => path == "int/roles/leaf-cert" && _vault.Count(Login) < 3 ? (403, Denied) : null;
+        Assert.Null(await _ca.StartAsync(CancellationToken.None));
+        await Until.True(() => _ca.GetHealth().Error is not null);
+        Assert.Matches("^CA is uninitialized and unable to sign certificates yet: .*int/roles/leaf-cert", _ca.DescribeUninitialized());
+
+        await AdvanceUntilAsync(TimeSpan.FromMilliseconds(500), () => _ca.Active is not null);
+        Assert.Equal(3, _vault.Count(Login));
+    }
+
+    [Fact]
+    public async Task Request_above_a_quota_is_retried_alone()
+    {
+        int requests = 0;
+        _vault.Fail = _ => Interlocked.Increment(ref requests) % 4 == 0 ? (429, "rate limit quota exceeded") : null;
+        Task<string> change = ConfigureAsync();
+        await AdvanceUntilAsync(TimeSpan.FromMilliseconds(125), () => change.IsCompleted);
+        Assert.Equal(("", 1), (await change, _vault.Issuers.Count));
+    }
+
+    [Fact]
+    public void Only_the_primary_datacenter_needs_the_root_mount()
+    {
+        var settings = new FreeMap([new("address", "http://127.0.0.1:8210"), new("token", Secret), new("intermediate_pki_path", "int")]);
+        CAConfiguration configuration = InitialCaConfiguration.Create(new ConnectConfig { CaProvider = "vault", CaConfig = settings });
+        Assert.Null(CaProviders.ValidateSettings(configuration, isPrimary: false));
+        Assert.Equal("must provide a valid path to a root PKI backend", CaProviders.ValidateSettings(configuration, isPrimary: true));
+    }
+
+    [Fact]
+    public async Task Settings_in_a_file_that_differ_from_the_stored_ones_are_named()
+    {
+        await UseVaultAsync();
+        CAConfiguration stored = _server.Store.Current.CaConfiguration(watches: null)!;
+        var settings = new FreeMap([new("token", "new"), new("root_pki_path", "root"), new("csr_max_per_second", 0L)]);
+        Assert.Equal(["connect.ca_config.token"], InitialCaConfiguration.FindIgnored(new ConnectConfig { CaConfig = settings }, stored));
+        Assert.Equal(["connect.ca_provider"], InitialCaConfiguration.FindIgnored(new ConnectConfig { CaProvider = "consul" }, stored));
+        Assert.Empty(InitialCaConfiguration.FindIgnored(new ConnectConfig(), stored));
+    }
+
     [Fact]
     public async Task Identity_in_another_spelling_is_rejected()
     {

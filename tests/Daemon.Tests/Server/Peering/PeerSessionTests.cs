@@ -24,6 +24,28 @@ public sealed class PeerSessionTests : IDisposable
 
     public void Dispose() => _local.Dispose();
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Unrelated_write_does_not_read_the_list_again(bool usesWildcard)
+    {
+        _local.Register(CreateInstance("web", 1));
+        _local.Register(CreateInstance("db", 1));
+        _local.Export("peer", usesWildcard ? "*" : "web");
+        _peer.Subscribe(PeerResourceType.Service);
+        IReadOnlyList<string> names = Session.ExportedServices;
+
+        _local.Register(CreateInstance("db", 2));
+        _local.Configure("""{"Kind":"service-defaults","Name":"db","Protocol":"http"}""");
+        _local.Configure("""{"Kind":"service-intentions","Name":"web","Sources":[{"Name":"db","Action":"deny"}]}""");
+        Assert.Equal(usesWildcard ? ["db"] : [], _peer.TakeResponses().Select(static response => response.Id));
+        Assert.Same(names, Session.ExportedServices);
+
+        _local.Register(CreateInstance("new", 1));
+        _peer.Run();
+        Assert.Equal(usesWildcard ? ["db", "new", "web"] : ["web"], Session.ExportedServices);
+    }
+
     [Fact]
     public void One_changed_instance_is_one_entry_and_a_reconnect_writes_nothing()
     {
@@ -95,7 +117,7 @@ public sealed class PeerSessionTests : IDisposable
         _local.Configure("""{"Kind": "service-resolver", "Name": "db", "Failover": {"*": {"Service": "backup"}}}""");
         _local.Export("peer", "db");
         PeerMessage.Response sent = _peer.Subscribe(PeerResourceType.Service).Single(static response => response.Id == "db-sidecar-proxy");
-        var sidecar = (PeerResource.Service)ImportDecoder.Decode(PeerResourceType.Service, sent.Id, sent.Content.Span, new(), out _)!;
+        var sidecar = (PeerResource.Service)ImportDecoder.Decode(PeerResourceType.Service, sent.Id, sent.Content.Span, new(), new(long.MaxValue), out _)!;
         Assert.Equal(
             ["ns/default/dc/local/svc/db", "gateway/mesh/dc/local", "ns/default/dc/local/svc/backup"],
             sidecar.Instances.Single().Service.Connect.PeerMeta!.SpiffeId!.Select(static id => id["spiffe://local.consul/".Length..]));

@@ -2,6 +2,8 @@ using System.Net;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Server.Peering;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Server.Peering;
 
@@ -22,5 +24,19 @@ public sealed class PeeringWarningTests
         };
         string warning = PeeringWarnings.ForToken(addresses, new PeeringToken { ManualServerAddresses = isExternal ? ["a:443"] : null });
         Assert.Equal(warns, warning.Contains($"listens only on {listener}:8503", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Any_other_cluster_that_gets_the_exports_of_a_name_is_warned_of()
+    {
+        using var local = new CoreCluster("local");
+        Assert.Equal("", PeeringWarnings.ForExports(local.State, "partner"));
+        local.Export("partner", "payments");
+        Assert.Contains("already lists services for partner", PeeringWarnings.ForDialer(local.State, new() { Name = "partner" }), StringComparison.Ordinal);
+
+        ClusterPeering dialer = local.AddPeering("partner", acceptorId: "remote");
+        local.Must(new PeeringTerminateRequest(dialer.Id));
+        Assert.Equal("", PeeringWarnings.ForDialer(local.State, dialer));
+        Assert.Contains("now receives its exports", PeeringWarnings.ForDialer(local.State, dialer with { PeerServerName = "other" }), StringComparison.Ordinal);
     }
 }

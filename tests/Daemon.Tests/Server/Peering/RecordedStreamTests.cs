@@ -28,7 +28,7 @@ public sealed class RecordedStreamTests : IDisposable
         PeerMessage message = PeerMessageCodec.Read(bytes)!;
         Assert.Equal(GrpcFrame.Wrap(bytes), SessionUnderTest.Frame(message));
         if (message is not PeerMessage.Response response) return;
-        ImportDecoder.Decode(PeerResourceKey.ParseType(response.Url), response.Id, response.Content.Span, new(), out string? error);
+        ImportDecoder.Decode(PeerResourceKey.ParseType(response.Url), response.Id, response.Content.Span, new(), new(long.MaxValue), out string? error);
         Assert.Null(error);
     });
 

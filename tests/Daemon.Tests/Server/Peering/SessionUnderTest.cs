@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Grpc.Wire;
+using Consul.Fast.Daemon.Server.Peering;
 using Consul.Fast.Daemon.Server.Peering.Core;
 using Consul.Fast.Daemon.Server.Peering.Wire;
 using Consul.Fast.Net.Protobuf;
@@ -16,15 +17,16 @@ internal sealed class SessionUnderTest
     private readonly Action<ICommandRequest> _apply;
     private int _nonce;
 
-    public SessionUnderTest(CoreCluster cluster, string peer, PeeringLimits? limits = null)
-        : this(() => cluster.State, cluster.Import, peer, cluster.Name, limits)
+    public SessionUnderTest(CoreCluster cluster, string peer, PeeringLimits? limits = null, ImportMemory? memory = null)
+        : this(() => cluster.State, cluster.Import, peer, cluster.Name, limits, memory)
     {
     }
 
-    public SessionUnderTest(Func<ClusterState> state, Action<ICommandRequest> apply, string peer, string datacenter, PeeringLimits? limits = null)
+    public SessionUnderTest(
+        Func<ClusterState> state, Action<ICommandRequest> apply, string peer, string datacenter, PeeringLimits? limits = null, ImportMemory? memory = null)
     {
         (_state, _apply) = (state, apply);
-        Session = new PeerSession(CreateOptions(state(), peer, datacenter, limits ?? new PeeringLimits()), input: null, Now);
+        Session = new PeerSession(CreateOptions(state(), peer, datacenter, limits ?? new PeeringLimits(), memory), input: null, Now);
         Greeting = Run();
     }
 
@@ -35,11 +37,14 @@ internal sealed class SessionUnderTest
     /// <summary>What the session sent before it received anything.</summary>
     public List<PeerMessage> Greeting { get; }
 
-    public static PeerSessionOptions CreateOptions(ClusterState state, string peer, string datacenter, PeeringLimits limits)
+    public static PeerSessionOptions CreateOptions(ClusterState state, string peer, string datacenter, PeeringLimits limits, ImportMemory? memory = null)
     {
         ClusterPeering peering = state.Peering(peer, watches: null).Value!;
         string secret = state.PeeringSecrets(peering.Id, watches: null)!.Active;
-        return new PeerSessionOptions(peering, secret, datacenter, limits, new RateBudget(limits.ImportRate, TimeSpan.FromSeconds(10)));
+        return new PeerSessionOptions(peering, secret, datacenter, limits, new RateBudget(limits.ImportRate, TimeSpan.FromSeconds(10)))
+        {
+            Memory = memory ?? new ImportMemory(long.MaxValue),
+        };
     }
 
     public static List<PeerMessage> Decode(ReadOnlyMemory<byte> output)

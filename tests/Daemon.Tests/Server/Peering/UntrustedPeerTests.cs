@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Grpc.Wire;
+using Consul.Fast.Daemon.Server.Peering;
 using Consul.Fast.Daemon.Server.Peering.Core;
 using Consul.Fast.Daemon.Server.Peering.Wire;
 using Consul.Fast.Storage.Commands;
@@ -164,6 +165,30 @@ public sealed class UntrustedPeerTests : IDisposable
         Assert.Empty(_local.Imports);
         Assert.Null(peer.Push(PeerResourceType.Addresses, "", SessionUnderTest.EncodeTexts("[::1]:8503", "host:443")));
         Assert.Equal(["[::1]:8503", "host:443"], _local.State.Peering("acceptor", watches: null).Value!.PeerServerAddresses);
+    }
+
+    [Fact]
+    public void Memory_of_all_peers_is_limited_together_even_if_one_is_disconnected()
+    {
+        Assert.Null(Connect("a").PushService("x", Create("x", 90)));
+        _local.AddPeering("b");
+        long limit = Create("x", 100).Sum(MemoryEstimate.ForInstance);
+        var memory = new ImportMemory(limit);
+        var peer = new SessionUnderTest(_local, "b", memory: memory);
+
+        Assert.Contains("of memory for one service", peer.PushService("z", Create("z", 30)), StringComparison.Ordinal);
+        Assert.Null(peer.PushService("z", Create("z", 9)));
+        Assert.Contains("of memory for all peers together", peer.PushService("y", Create("y", 5)), StringComparison.Ordinal);
+        Assert.Null(peer.PushService("z", Create("z", 9, CheckStatus.Critical)));
+
+        Assert.Null(new SessionUnderTest(_local, "a", memory: memory).PushList());
+        peer.Now += PeerImporter.RejectionBackoff;
+        peer.Run();
+        Assert.Equal(["y", "z"], _local.ImportedNames("b"));
+        Assert.Empty(peer.Session.Importer.Problems.All);
+
+        static CheckServiceNode[] Create(string service, int count, string status = CheckStatus.Passing) =>
+            [.. Enumerable.Range(100, count).Select(number => CreateInstance(service, number, status))];
     }
 
     [Fact]

@@ -1,7 +1,11 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Envoy.Proxyless;
+using Consul.Fast.Daemon.Envoy.Resources;
 using Consul.Fast.Daemon.Envoy.Snapshot;
 using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Xds.Proxyless;
 using Consul.Fast.Daemon.Xds.Watches;
 using Consul.Fast.Net.Tests.Tls;
 using Consul.Fast.Storage.ConfigEntries;
@@ -56,6 +60,22 @@ public sealed class MeshSourcesTests(MeshSourcesTests.Cluster cluster) : IClassF
     [InlineData("leaf/web")]
     public async Task A_client_agent_serves_certificates_without_its_own_connect_setting(string path) => Assert.Contains(
         "BEGIN CERTIFICATE", await Client.SendAsync(HttpMethod.Get, $"agent/connect/ca/{path}"), StringComparison.Ordinal);
+
+    [Fact]
+    public async Task Denied_names_of_a_proxyless_client_get_resources_without_watches()
+    {
+        string[] names = [.. Enumerable.Range(0, 100).Select(static number => $"unknown{number}"), "db"];
+        var denied = new ResolvedToken { Authorizer = Authorizer.DenyAll, PermissionsVersion = "1" };
+        using var routes = new WatchedSubscription(ResourceType.Route, Server.Mesh, static () => { });
+        Assert.True(routes.State.TryReplaceNames(names));
+        routes.UpdateWatches(WatchedAgent.Management, denied);
+        Assert.Equal(names.Skip(WatchedSubscription.DeniedWatchesMax), names.Where(name => ReferenceEquals(routes.Read(name), ProxylessResource.Denied)));
+        Assert.Contains(routes.State.TakeResponse(routes.Read)!.Resources, static resource => resource.Name == "db");
+
+        routes.UpdateWatches(WatchedAgent.Management, ResolvedToken.Unchecked);
+        await Until.True(() => routes.Read("db")?.Routes is not null);
+        Assert.Contains(routes.State.TakeResponse(routes.Read)!.Resources, static resource => resource.Name == "db");
+    }
 
     [Fact]
     public async Task A_narrowed_token_does_not_get_the_next_change()

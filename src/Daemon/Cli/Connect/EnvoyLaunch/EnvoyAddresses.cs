@@ -74,7 +74,7 @@ internal static class EnvoyAddresses
             string[] files = ca.File.Length > 0 ? [path] : Directory.GetFiles(path);
             string pem = string.Concat(files.Order(StringComparer.Ordinal).Select(static file => TextFile.ReadPem(file).TrimEnd() + "\n"));
             return pem.Contains("-----BEGIN CERTIFICATE-----", StringComparison.Ordinal)
-                ? pem : throw new CommandException($"Error loading the {purpose} CA: no certificate in {path}");
+                ? PemText.Normalize(pem) : throw new CommandException($"Error loading the {purpose} CA: no certificate in {path}");
         }
         catch (Exception ex) when (GoErrors.IsFileError(ex))
         {

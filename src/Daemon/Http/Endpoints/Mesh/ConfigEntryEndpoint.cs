@@ -81,6 +81,7 @@ internal sealed class ConfigEntryEndpoint(RpcServices services)
     private static void AddWarnings(HttpExchange exchange, IConfigEntry entry)
     {
         if (InactiveSettings.Describe(entry) is { } inactive) exchange.Warn(inactive);
+        if (entry is InlineCertificateConfigEntry) exchange.Warn(GatewayKeyWarning.Format(entry.Name));
         foreach (string warning in IneffectiveValues.Find(entry)) exchange.Warn(warning);
     }
 

@@ -11,7 +11,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary><c>/v1/peering/</c>, <c>/v1/peerings</c>, <c>/v1/exported-services</c> and <c>/v1/operator/peering-health</c>.</summary>
+/// <summary><c>/v1/peering/</c>, <c>/v1/peerings</c>, <c>/v1/exported-services</c> and <c>/v1/operator/peering-*</c>.</summary>
 internal sealed class PeeringEndpoint(RpcServices services)
 {
     private const string Prefix = "/v1/peering/";
@@ -51,7 +51,11 @@ internal sealed class PeeringEndpoint(RpcServices services)
             "/v1/exported-services", services.Fetch(PeeringMethods.ResolvedExports), ReadStyle.Global,
             traits: new() { BlockedWith = ["/v1/config/"] },
             render: static (response, _, exports) => response.JsonAsync(exports, s_writeExports));
-        routes.Add("/v1/operator/peering-health", "GET", HealthAsync, new() { Parameters = KnownParameters.Read, BlockedWith = [] });
+        routes.Add(
+            "/v1/operator/peering-health", "GET", HealthAsync,
+            new() { Parameters = KnownParameters.Read, BlockedWith = [Prefix, "/v1/peerings"] });
+        routes.Add(
+            "/v1/operator/peering-resume/", "PUT", ResumeAsync, new() { Parameters = KnownParameters.Local, BlockedWith = [Prefix] });
     }
 
     /// <summary>Ignores <c>?dc</c>, as Consul does, and <c>?stale</c>, because only the leader knows the streams.</summary>
@@ -122,6 +126,15 @@ internal sealed class PeeringEndpoint(RpcServices services)
         RpcResult<bool> result = await services.WriteAsync(exchange, PeeringMethods.Delete, new(name, exchange.Token()));
         if (result.Error is { } error) exchange.Error(Describe(error));
         else exchange.Empty();
+    }
+
+    private async ValueTask ResumeAsync(HttpExchange exchange)
+    {
+        string name = exchange.Argument;
+        RpcResult<bool> result = await services.WriteAsync(exchange, PeeringMethods.Resume, new(name, exchange.Token()));
+        if (result.Error is { } error) exchange.Error(Describe(error));
+        else if (result.Value) exchange.Empty();
+        else exchange.Text(StatusCodes.Status404NotFound, $"Peering not found for {GoText.Quote(name)}");
     }
 
     private async ValueTask HealthAsync(HttpExchange exchange)

@@ -32,6 +32,8 @@ internal sealed class LeaderFallbackResolver(
         return found.IsUnknown ? ConfirmAsync(secret) : new(found);
     }
 
+    public Task? WaitForChange(ResolvedToken known, CancellationToken cancellation) => stored.WaitForChange(known, cancellation);
+
     private async ValueTask<ResolvedToken> ConfirmAsync(string secret)
     {
         TokenAuthority authority = await findAuthority();

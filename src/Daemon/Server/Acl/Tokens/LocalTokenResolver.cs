@@ -3,6 +3,7 @@ using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
+using Consul.Fast.Storage.Watches;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Acl;
@@ -60,6 +61,23 @@ internal sealed class LocalTokenResolver(AgentConfig config, StateStore store, F
         }
 
         return found.IsExpired(time) ? ResolvedToken.NotFound : found;
+    }
+
+    public Task? WaitForChange(ResolvedToken known, CancellationToken cancellation)
+    {
+        if (known.Token is not { } token) return null;
+        var watches = new WatchSet();
+        ClusterState state = store.Current;
+        _ = state.AclTokenBySecret(token.SecretId, watches);
+        AclRole[] roles = [.. (token.Roles ?? []).Select(link => state.AclRole(link.Id, watches).Value).OfType<AclRole>()];
+        foreach (AclLink link in roles.SelectMany(static role => role.Policies ?? []).Concat(token.Policies ?? []))
+            _ = state.AclPolicy(link.Id, watches);
+        if (Resolve(token.SecretId).PermissionsVersion != known.PermissionsVersion) return Task.CompletedTask;
+
+        // Timers do not follow a step of the wall clock, so the wait for an expiry is divided.
+        TimeSpan timeout = token.ExpirationTime is not { IsZero: false } end ? TimeSpan.FromDays(1)
+            : TimeSpan.FromMilliseconds(Math.Clamp((end.ToUtc() - time.GetUtcNow().UtcDateTime).TotalMilliseconds, 10, 60_000));
+        return store.Watches.WaitAsync(watches, state.Version, timeout, cancellation).AsTask();
     }
 
     /// <summary>Returns whether a secret has recently had a token on this server.</summary>

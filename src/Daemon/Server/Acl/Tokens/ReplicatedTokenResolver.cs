@@ -17,6 +17,9 @@ internal sealed class ReplicatedTokenResolver(StateStore store, LeaderFallbackRe
         store.Current.HasAclTokens ? stored.ResolveAsync(secret) : remote.ResolveAsync(secret);
 
     public ResolvedToken? FindLastKnown(string secret) => store.Current.HasAclTokens ? null : remote.FindLastKnown(secret);
+
+    public Task? WaitForChange(ResolvedToken known, CancellationToken cancellation) =>
+        store.Current.HasAclTokens ? stored.WaitForChange(known, cancellation) : null;
 }
 
 /// <summary>

@@ -34,6 +34,9 @@ internal sealed class StartupTokenResolver(
 
     public ResolvedToken? FindLastKnown(string secret) => inner.FindLastKnown(secret);
 
+    public Task? WaitForChange(ResolvedToken known, CancellationToken cancellation) =>
+        HasCaughtUp() ? inner.WaitForChange(known, cancellation) : null;
+
     private bool HasCaughtUp()
     {
         if (_hasCaughtUp) return true;

@@ -4,18 +4,25 @@ using System.Text.Json;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Json.Trees;
 using Consul.Fast.Daemon.Outbound;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Net.Timers;
 
 namespace Consul.Fast.Daemon.Server.Connect.Vault;
 
-/// <summary>Sends requests to Vault, each with a timeout and a limit on the response size. Never retries. Thread safe.</summary>
+/// <summary>Sends requests to Vault, each with a timeout and a limit on the response size. Thread safe.</summary>
 /// <param name="stop">Cancels all requests.</param>
 internal sealed class VaultClient(Uri address, HttpMessageHandler handler, TimeProvider time, CancellationToken stop) : IDisposable
 {
     private const int ResponseBytesMax = 4 << 20;
     private const int ErrorLengthMax = 2048;
+
+    /// <summary>Together with the backoff, this waits about 20 s for a quota.</summary>
+    private const int QuotaRetriesMax = 12;
+
+    private static readonly BackoffPolicy s_quotaBackoff = new(TimeSpan.FromMilliseconds(250), TimeSpan.FromSeconds(2));
 
     /// <summary>The request fields that hold credentials.</summary>
     private static readonly string[] s_secretFields = ["jwt", "role_id", "secret_id"];
@@ -26,6 +33,24 @@ internal sealed class VaultClient(Uri address, HttpMessageHandler handler, TimeP
     /// <param name="token">Empty for a login.</param>
     /// <exception cref="VaultException">There was no successful response.</exception>
     public async Task<VaultResponse> SendAsync(VaultRequest request, string token)
+    {
+        for (int failures = 1; ; failures++)
+        {
+            try
+            {
+                return await SendOnceAsync(request, token);
+            }
+            catch (VaultException ex) when (ex.IsRateLimited && request.WaitsForQuota && failures <= QuotaRetriesMax)
+            {
+                // An operation has several requests, so starting it again would exceed the quota at the same step.
+                await time.SleepAsync(s_quotaBackoff.GetDelay(failures, chance: 0), stop);
+            }
+        }
+    }
+
+    public void Dispose() => _http.Dispose();
+
+    private async Task<VaultResponse> SendOnceAsync(VaultRequest request, string token)
     {
         string path = string.Join('/', request.Path.Split('/').Select(Uri.EscapeDataString));
         var url = new Uri(address, $"v1/{path}{(request.IsList ? "?list=true" : "")}");
@@ -47,8 +72,6 @@ internal sealed class VaultClient(Uri address, HttpMessageHandler handler, TimeP
             throw new VaultException($"cannot reach Vault ({Redact(reason, request, token)}): {request.Method} {url}");
         }
     }
-
-    public void Dispose() => _http.Dispose();
 
     private static string Describe(Exception ex) =>
         ex.InnerException is DialException dial ? dial.Message : ProbeTls.Plain(ex.GetBaseException().Message);

@@ -9,4 +9,6 @@ internal sealed class VaultException(string message, int status = 0) : Exception
     public bool IsDenied => status == 403;
 
     public bool IsNotFound => status == 404;
+
+    public bool IsRateLimited => status == 429;
 }

@@ -9,7 +9,8 @@ namespace Consul.Fast.Daemon.Server.Connect.Vault;
 /// The PKI mount with this datacenter's intermediates, which Vault calls issuers. <see cref="SignAsync"/> is thread safe. All members throw
 /// <see cref="VaultException"/>.
 /// </summary>
-internal sealed class VaultIntermediateMount(VaultSession session, VaultSettings settings, string clusterId, bool isPrimary)
+internal sealed class VaultIntermediateMount(
+    VaultSession session, VaultSettings settings, string clusterId, bool isPrimary, TimeProvider time)
 {
     private const string DefaultSignPath = "sign/leaf-cert";
 
@@ -22,6 +23,8 @@ internal sealed class VaultIntermediateMount(VaultSession session, VaultSettings
     private bool _isTuned;
     private bool _maySelectIssuer;
     private volatile string _signPath = DefaultSignPath;
+
+    private string SelectedSignPath => _maySelectIssuer ? $"issuer/{_selectedIssuer}/{DefaultSignPath}" : DefaultSignPath;
 
     /// <summary>Creates the mount and the role if necessary, and checks that the token may sign.</summary>
     public async Task PrepareAsync()
@@ -69,6 +72,13 @@ internal sealed class VaultIntermediateMount(VaultSession session, VaultSettings
     /// <inheritdoc cref="ICaProvider.ImportIntermediateAsync"/>
     public async Task ImportAsync(string certificate, string root)
     {
+        // Vault signs no certificate that would outlive its issuer.
+        if (CertificateText.ReadValidity(certificate).End is var end && end < time.GetUtcNow() + settings.Common.LeafLifetime)
+        {
+            throw new VaultException($"the new intermediate would expire at {end:u}, sooner than LeafCertTTL allows; check the root's "
+                + "expiry and the maximum TTL of its mount");
+        }
+
         string keyId = _pending!.Value.KeyId;
         VaultResponse response = await session.SendAsync(
             VaultRequest.Put(_mount, "intermediate/set-signed", [new("certificate", certificate + root)]));
@@ -80,7 +90,7 @@ internal sealed class VaultIntermediateMount(VaultSession session, VaultSettings
     /// <summary>Also makes the issuer the default, because the minimal policy and Consul's servers can use no other.</summary>
     public async Task ActivateAsync()
     {
-        _signPath = _maySelectIssuer ? $"issuer/{_selectedIssuer}/{DefaultSignPath}" : DefaultSignPath;
+        _signPath = SelectedSignPath;
         if (await ReadDefaultAsync() != _selectedIssuer) await SetDefaultAsync(_selectedIssuer);
     }
 
@@ -95,13 +105,31 @@ internal sealed class VaultIntermediateMount(VaultSession session, VaultSettings
 
     public Task UnmountAsync() => _pki.UnmountAsync();
 
-    public async Task<string> SignAsync(SigningRequest request)
+    /// <summary>Does not wait for a quota, because agents retry with jitter.</summary>
+    public Task<string> SignAsync(SigningRequest request) => SendCsrAsync(request, _signPath, waitsForQuota: false);
+
+    /// <summary>With the minimal policy, the selected issuer must be the default for the duration of the request.</summary>
+    public async Task<string> SignTrialAsync(SigningRequest request)
+    {
+        string current = _maySelectIssuer ? _selectedIssuer : await ReadDefaultAsync();
+        if (current != _selectedIssuer) await SetDefaultAsync(_selectedIssuer);
+        try
+        {
+            return await SendCsrAsync(request, SelectedSignPath, waitsForQuota: true);
+        }
+        finally
+        {
+            if (current != _selectedIssuer && current.Length > 0) await SetDefaultAsync(current);
+        }
+    }
+
+    private async Task<string> SendCsrAsync(SigningRequest request, string path, bool waitsForQuota)
     {
         // Vault would also certify the common name as a DNS name, with which Consul's sidecars do not identify a peer's service.
-        VaultResponse response = await session.SendAsync(VaultRequest.Put(
-            _mount, _signPath, new("csr", request.ToPem()), new("ttl", GoDuration.Format(settings.Common.LeafLifetime)),
-            new("exclude_cn_from_sans", true)));
-        return response.Require("certificate");
+        VaultRequest signing = VaultRequest.Put(
+            _mount, path, new("csr", request.ToPem()), new("ttl", GoDuration.Format(settings.Common.LeafLifetime)),
+            new("exclude_cn_from_sans", true));
+        return (await session.SendAsync(signing with { WaitsForQuota = waitsForQuota })).Require("certificate");
     }
 
     /// <summary>Sends a signing request without a CSR, which always fails. Returns the error if the policy denies it.</summary>

@@ -28,7 +28,7 @@ internal sealed class VaultProvider : ICaProvider
         _client = new VaultClient(settings.Address, context.Options.CreateVaultHandler(settings), time, _stop.Token);
         _session = new VaultSession(_client, settings, time, context.Server.Metrics, logger, _stop.Token);
         _root = new VaultRootMount(_session, settings, clusterId);
-        _intermediate = new VaultIntermediateMount(_session, settings, clusterId, context.IsPrimary);
+        _intermediate = new VaultIntermediateMount(_session, settings, clusterId, context.IsPrimary, time);
         _gate = new VaultSigningGate(time);
         _termEnd = termEnd.Register(Dispose);
     }
@@ -66,7 +66,8 @@ internal sealed class VaultProvider : ICaProvider
 
     public ValueTask<string?> ActivateIntermediateAsync() => RunAsync(_intermediate.ActivateAsync);
 
-    public ValueTask<string?> DeleteIntermediateAsync(string certificate) => RunAsync(() => _intermediate.DeleteAsync(certificate));
+    public ValueTask<string?> DeleteIntermediateAsync(string certificate) =>
+        RunAsync(() => _intermediate.DeleteAsync(certificate), isOptional: true);
 
     public ValueTask<RpcResult<string>> SignAsync(SigningRequest request, SpiffeId id)
     {
@@ -76,6 +77,9 @@ internal sealed class VaultProvider : ICaProvider
             ? _gate.RunAsync(() => _intermediate.SignAsync(request))
             : new(RpcResult<string>.Fail($"the SPIFFE ID in the CSR must be written as {expected}"));
     }
+
+    public ValueTask<RpcResult<string>> SignTrialAsync(SigningRequest request, SpiffeId id) =>
+        RunAsync(() => _intermediate.SignTrialAsync(request));
 
     public ValueTask<RpcResult<string>> SignIntermediateAsync(SigningRequest request, bool isForSecondary) =>
         RunAsync(() => _root.SignIntermediateAsync(request, isForSecondary));
@@ -92,7 +96,7 @@ internal sealed class VaultProvider : ICaProvider
         VaultMount mount = _settings.Intermediate;
         bool isInUse = mount.MayEqual(_settings.Root)
             || (successor is VaultProvider { _settings: var next } && (mount.MayEqual(next.Intermediate) || mount.MayEqual(next.Root)));
-        return isForced || isInUse ? default : RunAsync(_intermediate.UnmountAsync);
+        return isForced || isInUse ? default : RunAsync(_intermediate.UnmountAsync, isOptional: true);
     }
 
     /// <summary>Cancels all requests and the token's renewal without waiting. May be called more than once, and concurrently.</summary>
@@ -104,13 +108,20 @@ internal sealed class VaultProvider : ICaProvider
         _client.Dispose();
     }
 
-    private static async ValueTask<string?> RunAsync(Func<Task> operation) => (await RunAsync(async () =>
+    /// <inheritdoc cref="RunAsync{T}"/>
+    private async ValueTask<string?> RunAsync(Func<Task> operation, bool isOptional = false)
     {
-        await operation();
-        return true;
-    })).Error;
+        return (await RunAsync(CompleteAsync, isOptional)).Error;
 
-    private static async ValueTask<RpcResult<T>> RunAsync<T>(Func<Task<T>> operation)
+        async Task<bool> CompleteAsync()
+        {
+            await operation();
+            return true;
+        }
+    }
+
+    /// <param name="isOptional">Whether the minimal policy denies the operation, so that a denial is no reason for a new login.</param>
+    private async ValueTask<RpcResult<T>> RunAsync<T>(Func<Task<T>> operation, bool isOptional = false)
     {
         try
         {
@@ -118,6 +129,7 @@ internal sealed class VaultProvider : ICaProvider
         }
         catch (VaultException ex)
         {
+            if (ex.IsDenied && !isOptional) _session.ReportDenial();
             return RpcResult<T>.Fail(ex.Message);
         }
         catch (CertificateException ex)

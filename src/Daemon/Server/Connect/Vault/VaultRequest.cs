@@ -17,6 +17,9 @@ internal sealed record VaultRequest(HttpMethod Method, string Path, string Names
 
     public TimeSpan Timeout { get; init; } = DefaultTimeout;
 
+    /// <summary>Whether the request is retried while it exceeds a rate limit of Vault.</summary>
+    public bool WaitsForQuota { get; init; } = true;
+
     /// <summary>What the token's policy must grant on the path, in the syntax of a policy.</summary>
     public string Capabilities
     {

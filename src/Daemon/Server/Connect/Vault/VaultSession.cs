@@ -22,11 +22,16 @@ internal sealed class VaultSession(
     private static readonly TimeSpan s_intervalMax = TimeSpan.FromHours(1);
     private static readonly TimeSpan s_backoffMax = TimeSpan.FromMinutes(1);
 
+    /// <summary>Each login creates a token and may use up a secret ID, so lasting denials cause at most one per interval.</summary>
+    private static readonly TimeSpan s_loginInterval = TimeSpan.FromSeconds(15);
+
     private readonly VaultMount _tokens = new("auth/token", settings.Namespace);
 
     /// <summary>Null until <see cref="OpenAsync"/> has succeeded.</summary>
     private volatile Lease? _lease;
     private volatile string? _renewalError;
+    private volatile bool _wasDenied;
+    private long _loggedInAt;
 
     public CaHealth Health
     {
@@ -59,14 +64,18 @@ internal sealed class VaultSession(
             Lease found = await LookUpAsync(settings.Token);
             _lease = before is { HasMaxTtl: true } ? found with { HasMaxTtl = true } : found;
         }
-        else if (before is null || !await IsValidAsync(before.Token))
+        else if (before is null || (_wasDenied && time.GetElapsedTime(_loggedInAt) >= s_loginInterval) || !await IsValidAsync(before.Token))
         {
+            (_wasDenied, _loggedInAt) = (false, time.GetTimestamp());
             _lease = await LogInAsync(method);
             _renewalError = null;
         }
 
         if (before is null) _ = BackgroundTask.SuperviseAsync("Vault token renewal", _ => MaintainAsync(), time, logger, stop);
     }
+
+    /// <summary>Makes <see cref="OpenAsync"/> log in again, because a token keeps the policies that its role had at the login.</summary>
+    public void ReportDenial() => _wasDenied = true;
 
     /// <inheritdoc cref="VaultClient.SendAsync" path="/exception"/>
     public Task<VaultResponse> SendAsync(VaultRequest request) =>

@@ -10,11 +10,16 @@ namespace Consul.Fast.Daemon.Server.Peering.Core;
 /// <param name="IsRetry">Whether an earlier round has rejected it.</param>
 internal sealed record PendingImport(PeerResourceKey Key, string Id, string Nonce, PeerResource Resource, int Size, bool IsRetry = false)
 {
-    /// <summary>The approximate memory of a decoded resource or instance, besides its text.</summary>
+    /// <summary>The approximate memory of a decoded resource, besides its content.</summary>
     private const int Overhead = 1024;
 
     /// <summary>The approximate memory that the resource holds, in bytes.</summary>
-    public long Weight => Size + (Overhead * (1L + ((Resource as PeerResource.Service)?.Instances.Count ?? 0)));
+    public long Weight { get; } = Overhead + Resource switch
+    {
+        PeerResource.Service service => service.Memory,
+        PeerResource.Listing listing => MemoryEstimate.ForTexts(listing.Names),
+        _ => 2L * Size,
+    };
 
     /// <summary>Whether the resource changes the peering or its trust bundle, instead of the imported catalog.</summary>
     public bool IsRecord => Resource is PeerResource.Bundle or PeerResource.Addresses;
@@ -80,7 +85,7 @@ internal sealed class ImportRound(IReadOnlyList<PendingImport> items, PeerSessio
     {
         string peer = options.Peering.Name;
         var batch = new ImportBatch(state, peer);
-        sizes.Refresh(state.ImportedFrom(peer));
+        sizes.Refresh(state);
         for (int i = 0; i < items.Count; i++)
         {
             if (items[i].Resource is PeerResource.Service service)
@@ -94,6 +99,7 @@ internal sealed class ImportRound(IReadOnlyList<PendingImport> items, PeerSessio
             sizes.Retain(new ListedServices(names));
         }
 
+        sizes.Settle();
         List<TxnRequest> requests = [.. batch.Requests];
         Cost += requests.Sum(static request => request.Ops?.Count ?? 0);
         return requests;
@@ -101,8 +107,9 @@ internal sealed class ImportRound(IReadOnlyList<PendingImport> items, PeerSessio
 
     private string? Replace(ImportBatch batch, PendingImport item, PeerResource.Service service)
     {
-        string? error = sizes.Check(item.Key, service.Instances.Count, item.Size) ?? batch.ReplaceService(service.Name, service.Instances);
-        if (error is null) sizes.Set(item.Key, service.Instances.Count, item.Size);
+        var size = new ImportSize(service.Instances.Count, item.Size, service.Memory);
+        string? error = sizes.Reserve(item.Key, size) ?? batch.ReplaceService(service.Name, service.Instances);
+        if (error is null) sizes.Set(item.Key, size);
         return error;
     }
 }

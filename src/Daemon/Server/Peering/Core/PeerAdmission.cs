@@ -21,6 +21,8 @@ internal sealed record PeerAdmission(ClusterPeering? Peering, GrpcStatus? Reject
     public static GrpcStatus NoLongerLeader { get; } =
         new(GrpcCode.FailedPrecondition, "node is not a leader anymore; cannot continue streaming");
 
+    public static GrpcStatus Paused { get; } = new(GrpcCode.Unavailable, "the acceptor has paused the peering after a restore");
+
     /// <summary>Whether the dialer must be sent Terminated before the rejection.</summary>
     public bool SendsTerminated => Peering?.State == PeeringState.Deleting;
 
@@ -41,6 +43,7 @@ internal sealed record PeerAdmission(ClusterPeering? Peering, GrpcStatus? Reject
         bool isPending = PeeringSecrets.Matches(secrets.Pending, open.Secret);
         if (!isPending && !PeeringSecrets.Matches(secrets.Active, open.Secret))
             return new PeerAdmission(peering, InvalidSecret);
+        if (state.IsPaused(peering)) return new PeerAdmission(peering, Paused);
         if (peering.IsDialer) return Invalid("expected PeerID to be empty; the wrong end of peering is being dialed");
         if (!isPending) return new PeerAdmission(peering, Rejection: null);
         if (open.Remote is { } remote && !IsValid(remote)) return Invalid("the dialer's datacenter, partition or locality is invalid");

@@ -8,13 +8,7 @@ namespace Consul.Fast.Daemon.Server.Peering.Core;
 internal sealed class PeerExporter(PeerSessionOptions options, PeerOutbox outbox)
 {
     private readonly HashSet<PeerResourceType> _subscriptions = [];
-
-    /// <summary>The exported names as they are listed, by their lowercased forms.</summary>
-    private Dictionary<string, string> _listed = [];
-
-    /// <summary>The lowercased names that are reachable through the mesh.</summary>
-    private HashSet<string> _inMesh = [];
-
+    private ExportList _list = ExportList.Empty;
     private IReadOnlyList<CheckServiceNode> _gateways = [];
     private string _trustDomain = "";
 
@@ -22,7 +16,7 @@ internal sealed class PeerExporter(PeerSessionOptions options, PeerOutbox outbox
     private ClusterState? _observed;
 
     /// <summary>The last list of exported services.</summary>
-    public IReadOnlyList<string> Names { get; private set; } = [];
+    public IReadOnlyList<string> Names => _list.Names;
 
     public bool IsSubscribed(PeerResourceType type) => _subscriptions.Contains(type);
 
@@ -49,48 +43,49 @@ internal sealed class PeerExporter(PeerSessionOptions options, PeerOutbox outbox
             outbox.Offer(new(PeerResourceType.Bundle), "roots", encoder.EncodeBundle(trustDomain, roots));
     }
 
+    /// <summary>The cost depends on the changes, unless they alter the list or concern every sidecar service.</summary>
     private void ObserveCatalog(ClusterState state, string trustDomain, ExportEncoder encoder)
     {
         CatalogDelta? delta = _observed is null || trustDomain != _trustDomain ? null : state.FindChangesSince(_observed);
         (_observed, _trustDomain) = (state, trustDomain);
-        if (delta is { Services.Count: 0, HasConfigEntries: false }) return;
-        (Dictionary<string, string> wasListed, HashSet<string> wasInMesh) = (_listed, _inMesh);
-        bool isRelisted = delta is not { HasRegistrations: false, HasConfigEntries: false };
-        if (isRelisted) ReadList(state, encoder);
-        if (!IsSubscribed(PeerResourceType.Service)) return;
+        if (delta is { Services.Count: 0, MeshServices.Count: 0, ConfigEntries.Count: 0 }) return;
 
-        bool sidecarsDiffer = ReadGateways(state) || delta is not { HasConfigEntries: false };
-        foreach (string key in delta?.Services ?? [])
+        ExportList before = _list;
+        if (delta is null || _list.IsOutdated(state, delta))
         {
-            if (_listed.TryGetValue(key, out string? name) && wasListed.ContainsKey(key)) OfferService(state, name, encoder);
+            _list = new ExportList(state, options.Peering.Name, hasMesh: trustDomain.Length > 0);
+            outbox.Offer(new(PeerResourceType.List), "exported-service-list", encoder.EncodeTexts(Names));
         }
 
-        if (!isRelisted && !sidecarsDiffer) return;
-        foreach (string key in wasListed.Keys.Where(key => !_listed.ContainsKey(key)))
+        if (!IsSubscribed(PeerResourceType.Service)) return;
+        bool gatewaysDiffer = ReadGateways(state);
+        foreach (string key in delta?.Services ?? [])
+        {
+            if (_list.Listed.TryGetValue(key, out string? name) && before.Listed.ContainsKey(key)) OfferService(state, name, encoder);
+        }
+
+        if (_list != before) OfferDifferences(state, before, offersAll: delta is null, encoder);
+        foreach (string key in gatewaysDiffer ? _list.InMesh : _list.FindAffectedChains(delta?.ConfigEntries ?? []))
+            OfferService(state, ExportedSidecars.GetName(_list.Listed[key]), encoder);
+    }
+
+    private void OfferDifferences(ClusterState state, ExportList before, bool offersAll, ExportEncoder encoder)
+    {
+        foreach (string key in before.Listed.Keys.Where(key => !_list.Listed.ContainsKey(key)))
         {
             Withdraw(key);
             Withdraw(ExportedSidecars.GetName(key));
         }
 
-        foreach ((string key, string name) in _listed)
+        foreach ((string key, string name) in _list.Listed)
         {
-            bool isNew = delta is null || wasListed.GetValueOrDefault(key) != name, isInMesh = _inMesh.Contains(key);
+            bool isNew = offersAll || before.Listed.GetValueOrDefault(key) != name;
             if (isNew) OfferService(state, name, encoder);
+
             // An empty sidecar service removes the one that the peer may still have from an earlier stream.
-            if (isNew || isInMesh != wasInMesh.Contains(key) || (isInMesh && sidecarsDiffer))
+            if (isNew || _list.InMesh.Contains(key) != before.InMesh.Contains(key))
                 OfferService(state, ExportedSidecars.GetName(name), encoder);
         }
-    }
-
-    private void ReadList(ClusterState state, ExportEncoder encoder)
-    {
-        string peer = options.Peering.Name;
-        Names = state.ExportedServices(peer, watches: null).Value;
-        _listed = new Dictionary<string, string>(Names.Count);
-        foreach (string name in Names) _listed[name.ToLowerInvariant()] = name;
-        _inMesh = _trustDomain.Length == 0
-            ? [] : [.. state.ExportedMeshServices(peer, watches: null).Value.Select(static name => name.ToLowerInvariant())];
-        outbox.Offer(new(PeerResourceType.List), "exported-service-list", encoder.EncodeTexts(Names));
     }
 
     /// <returns>Whether the local mesh gateways have changed in more than the output of their checks.</returns>
@@ -109,7 +104,8 @@ internal sealed class PeerExporter(PeerSessionOptions options, PeerOutbox outbox
         IEnumerable<CheckServiceNode> instances = ExportedSidecars.FindDestination(name)?.ToLowerInvariant() switch
         {
             null => state.CheckServiceNodes(name, watches: null).Value.Where(static instance => instance.Service.Kind.Length == 0),
-            var key when _inMesh.Contains(key) => SyntheticSidecars.Create(state, _listed[key], _gateways, _trustDomain, options),
+            var key when _list.InMesh.Contains(key) =>
+                SyntheticSidecars.Create(state, _list.Listed[key], _gateways, _trustDomain, options),
             _ => [],
         };
         outbox.Offer(PeerResourceKey.ForService(name), name, encoder.EncodeService(instances));
@@ -118,8 +114,8 @@ internal sealed class PeerExporter(PeerSessionOptions options, PeerOutbox outbox
     /// <summary>A name can be both listed and the sidecar service of a listed name; it is withdrawn once it is neither.</summary>
     private void Withdraw(string key)
     {
-        if (_listed.ContainsKey(key)) outbox.Offer(PeerResourceKey.ForService(key), key, []);
-        else if (ExportedSidecars.FindDestination(key) is not { } destination || !_listed.ContainsKey(destination))
+        if (_list.Listed.ContainsKey(key)) outbox.Offer(PeerResourceKey.ForService(key), key, []);
+        else if (ExportedSidecars.FindDestination(key) is not { } destination || !_list.Listed.ContainsKey(destination))
             outbox.Withdraw(PeerResourceKey.ForService(key));
     }
 }

@@ -14,15 +14,15 @@ internal sealed class PeerImporter(PeerSessionOptions options, Action<PeerMessag
     public static readonly TimeSpan FailureBackoff = TimeSpan.FromSeconds(1);
     public static readonly TimeSpan RejectionBackoff = TimeSpan.FromSeconds(5);
 
-    /// <summary>Bounds on <see cref="PendingImport.Weight"/>: of the queue, of the resources awaiting a retry, and of one round.</summary>
-    private const long QueuedMax = 64 << 20, RejectedMax = 16 << 20, RoundMax = 4 << 20;
+    /// <summary>The bound on the <see cref="PendingImport.Weight"/> of one round.</summary>
+    private const long RoundMax = 4 << 20;
 
     private static readonly PeerResourceKey s_listKey = new(PeerResourceType.List);
 
     private readonly LinkedList<PendingImport> _queue = [];
     private readonly Dictionary<PeerResourceKey, LinkedListNode<PendingImport>> _queued = [];
     private readonly OrderedDictionary<PeerResourceKey, PendingImport> _rejected = [];
-    private readonly ImportSizes _sizes = new(options.Limits);
+    private readonly ImportSizes _sizes = new(options.Peering.Name, options.Limits, options.Memory);
     private long _queuedWeight;
     private long _rejectedWeight;
     private bool _hasRound;
@@ -41,7 +41,7 @@ internal sealed class PeerImporter(PeerSessionOptions options, Action<PeerMessag
     public string? Failure { get; private set; }
 
     /// <summary>Whether no more messages should be read until a round has started.</summary>
-    public bool IsFull => _queuedWeight >= QueuedMax;
+    public bool IsFull => _queuedWeight >= options.Buffers.Queued;
 
     /// <summary>Whether all known problems are solved, but only a new stream can show whether the untracked ones are.</summary>
     public bool NeedsNewStream =>
@@ -64,7 +64,7 @@ internal sealed class PeerImporter(PeerSessionOptions options, Action<PeerMessag
 
         string? error = null;
         PeerResource? resource = response.TypeUrl == response.Url
-            ? ImportDecoder.Decode(key.Type, response.Id, response.Content.Span, options.Limits, out error) : null;
+            ? ImportDecoder.Decode(key.Type, response.Id, response.Content.Span, options.Limits, options.Memory, out error) : null;
         if (resource is null)
         {
             error ??= $"mismatched resourceURL {GoText.Quote(response.Url)} and Any typeUrl {GoText.Quote(Cut(response.TypeUrl!))}";
@@ -160,7 +160,7 @@ internal sealed class PeerImporter(PeerSessionOptions options, Action<PeerMessag
         Problems.Set(item.Key, Describe(item.Key, rejection));
         string url = PeerResourceKey.GetUrl(item.Key.Type);
         if (!item.IsRetry) reply(new PeerMessage.Request(url, item.Nonce, DescribeUpsert(url, item.Id, rejection)));
-        if (_rejectedWeight + item.Weight > RejectedMax)
+        if (_rejectedWeight + item.Weight > options.Buffers.Rejected)
         {
             _hasUntrackedRejection |= !Problems.Contains(item.Key);
             return;

@@ -69,7 +69,9 @@ internal sealed class PeerSession
     {
         (_options, _heardAt, _nextHeartbeat) = (options, now, now + HeartbeatInterval);
         _input = input ?? new GrpcMessageBuffer(maxBytes: 0);
-        _input.MaxBytes = options.Limits.MaxMessageSize;
+
+        // A decoded service is at least twice as large as its message.
+        _input.MaxBytes = (int)Math.Min(options.Limits.MaxMessageSize, options.Memory.ServiceLimit / 2);
         _readRate = new RateBudget(options.Limits.MaxMessageSize, burst: TimeSpan.FromSeconds(2));
         ClusterPeering peering = options.Peering;
         _outbox = new PeerOutbox(peering.IsDialer ? AcceptorContentMax : DialerContentMax);
@@ -184,7 +186,8 @@ internal sealed class PeerSession
             }
             else if (PeerMessageCodec.ReadTruncatedResponse(head) is { } response)
             {
-                Importer.Reject(response, $"{tooLarge.Message}; see {PeeringLimits.MessageSizeKey}");
+                Importer.Reject(response, _input.MaxBytes < _options.Limits.MaxMessageSize
+                    ? _options.Memory.DescribeServiceLimit() : $"{tooLarge.Message}; see {PeeringLimits.MessageSizeKey}");
             }
             else
             {

@@ -21,6 +21,14 @@ internal sealed class PeerSessionOptions(
 
     public RateBudget ImportRate => importRate;
 
+    /// <summary>Shared by all peers.</summary>
+    public ImportMemory Memory { get; init; } = new(long.MaxValue);
+
+    /// <summary>The number of peerings at the start of the stream.</summary>
+    public int PeerCount { get; init; } = 1;
+
+    public ImportBuffers Buffers => Memory.DivideBuffers(PeerCount);
+
     /// <summary>The local locality, which a dialer reports in Open.</summary>
     public Locality? Locality { get; init; }
 }

@@ -26,12 +26,12 @@ internal static class ImportDecoder
     /// <param name="id">The resource's ID, which only matters for a service.</param>
     /// <returns>The resource, or null with an error.</returns>
     public static PeerResource? Decode(
-        PeerResourceType type, string id, ReadOnlySpan<byte> content, PeeringLimits limits, out string? error)
+        PeerResourceType type, string id, ReadOnlySpan<byte> content, PeeringLimits limits, ImportMemory memory, out string? error)
     {
         var reader = new ProtobufReader(content);
         PeerResource resource = type switch
         {
-            PeerResourceType.Service => ReadService(ref reader, id, limits, out error),
+            PeerResourceType.Service => ReadService(ref reader, id, limits, memory, out error),
             PeerResourceType.List => ReadList(ref reader, limits, out error),
             PeerResourceType.Bundle => ReadBundle(ref reader, content.Length, out error),
             PeerResourceType.Addresses => ReadAddresses(ref reader, out error),
@@ -41,10 +41,12 @@ internal static class ImportDecoder
         return error is null ? resource : null;
     }
 
-    private static PeerResource.Service ReadService(ref ProtobufReader reader, string name, PeeringLimits limits, out string? error)
+    private static PeerResource.Service ReadService(
+        ref ProtobufReader reader, string name, PeeringLimits limits, ImportMemory memory, out string? error)
     {
         var instances = new List<CheckServiceNode>();
         string domain = "";
+        long estimate = 0;
         error = CheckName(name);
         while (error is null && reader.ReadTag() is > 0 and var number)
         {
@@ -52,9 +54,11 @@ internal static class ImportDecoder
             else if (instances.Count == limits.MaxInstances) error = limits.DescribeInstances();
             else if (ReadInstance(reader.ReadBytes(), name, instances, ref domain) is { } invalid)
                 error = invalid == Undecodable ? invalid : $"instance {instances.Count}: {invalid}";
+            else if ((estimate += MemoryEstimate.ForInstance(instances[^1])) > memory.ServiceLimit)
+                error = memory.DescribeServiceLimit();
         }
 
-        return new PeerResource.Service(name, instances, domain);
+        return new PeerResource.Service(name, instances, domain, estimate);
     }
 
     private static string? ReadInstance(ReadOnlySpan<byte> bytes, string service, List<CheckServiceNode> instances, ref string domain)

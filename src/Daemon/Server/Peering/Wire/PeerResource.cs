@@ -63,7 +63,8 @@ internal readonly record struct PeerResourceKey(PeerResourceType Type, string Se
 internal abstract record PeerResource
 {
     /// <param name="TrustDomain">The trust domain of the instances' mesh identities; empty if they have none.</param>
-    public sealed record Service(string Name, IReadOnlyList<CheckServiceNode> Instances, string TrustDomain) : PeerResource;
+    /// <param name="Memory">The estimated memory of the instances once they are stored, in bytes.</param>
+    public sealed record Service(string Name, IReadOnlyList<CheckServiceNode> Instances, string TrustDomain, long Memory) : PeerResource;
 
     public sealed record Listing(IReadOnlyList<string> Names) : PeerResource;
 

@@ -3,6 +3,7 @@ using Consul.Fast.Daemon.Compatibility;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Server.Leader;
+using Consul.Fast.Daemon.Server.Restore;
 using Consul.Fast.Net;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.Snapshots;
@@ -110,8 +111,10 @@ internal sealed class SnapshotService(
     {
         int levelBefore = levels.Level;
         List<string> omissions = [];
-        RpcResult<int> level = await RequireLevelAsync(read.State, omissions);
+        var peerings = new RestoredPeerings();
+        RpcResult<int> level = await RequireLevelAsync(read.State, peerings, omissions);
         if (level.Error is { } rejection) return RpcResult<IReadOnlyList<string>>.Fail(rejection);
+        bool pausesPeerings = level.Value >= ClusterPeering.Level && peerings.AreForeignTo(server.Store.Current);
         read.State.Position = 0;
         var compatibility = new SnapshotCompatibility();
         await using var state = new DowngradedState(read.State, level.Value, compatibility.Observe);
@@ -121,6 +124,7 @@ internal sealed class SnapshotService(
         [
             RestoreMarker.CreatePlaceholder(read.Meta.Index),
             StateWithMetadata.CreateEntry(SystemMetadataEntry.OlderServers, OlderServers.Read(server.Store.Current).Format()),
+            .. pausesPeerings ? [RestoredPeerings.CreatePause(read.Meta.Index)] : (SystemMetadataEntry[])[],
         ]);
         _readiness.IsRestoring = true;
         try
@@ -146,6 +150,7 @@ internal sealed class SnapshotService(
         {
             List<string> warnings = [.. omissions, .. state.Warnings, .. compatibility.Findings];
             if (compatibility.UsesPeering && !server.Config.Connect.PeeringEnabled) warnings.Add(SnapshotCompatibility.PeeringDisabled);
+            if (pausesPeerings) warnings.Add(peerings.Warning);
             return warnings;
         }
     }
@@ -153,14 +158,15 @@ internal sealed class SnapshotService(
     /// <summary>Raises the cluster's state level to that of a snapshot's content, as for any other write.</summary>
     /// <param name="omissions">Receives the reason that Consul's peerings are left out.</param>
     /// <returns>The level to convert the state to, which is lower if the level is not raised for describing fields or peerings.</returns>
-    private async ValueTask<RpcResult<int>> RequireLevelAsync(Stream state, List<string> omissions)
+    private async ValueTask<RpcResult<int>> RequireLevelAsync(Stream state, RestoredPeerings peerings, List<string> omissions)
     {
         SnapshotLevel content;
         int limit = StateFeature.SupportedLevel;
         try
         {
             var compatibility = new SnapshotCompatibility();
-            content = await _reads.RunAsync(() => SnapshotLevel.Measure(state, limit, compatibility.Observe));
+            Action<object> observe = compatibility.Observe;
+            content = await _reads.RunAsync(() => SnapshotLevel.Measure(state, limit, observe + peerings.Observe));
             if (compatibility.MayOmitPeerings(content)
                 && (await levels.DecideAsync(new LevelRequest(ClusterPeering.Feature))).Error is { } reason)
             {

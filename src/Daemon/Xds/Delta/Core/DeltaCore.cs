@@ -32,11 +32,17 @@ internal sealed class DeltaCore
     public DeltaCore(Action<string> warn)
     {
         _guard = new ListenerGuard(_listeners, warn);
+        Withheld = new WithheldListeners(_listeners);
         _subscriptions =
         [
             _clusters, _endpoints, _listeners, _routes, _roots, _leaf, _certificates.Subscription, _intentions.Routes, _intentions.Filters,
         ];
     }
+
+    /// <summary>Whether the client has reported listeners from an earlier stream, and so is running.</summary>
+    public bool IsResumed { get; private set; }
+
+    public WithheldListeners Withheld { get; }
 
     /// <summary>The responses that the client has neither acknowledged nor rejected.</summary>
     public IEnumerable<DeltaResponse> InFlight => _subscriptions.Select(static each => each.InFlight).OfType<DeltaResponse>();
@@ -62,6 +68,7 @@ internal sealed class DeltaCore
         _endpoints.Update(_clusters.InFlight is { } sent ? RetainEndpoints(sent, resources.Endpoints) : resources.Endpoints);
         UpdateListeners(resources.Listeners);
         _routes.Update(resources.Routes);
+        Withheld.Update(resources.Withheld);
     }
 
     /// <inheritdoc cref="DeltaSubscription.Receive"/>
@@ -71,6 +78,7 @@ internal sealed class DeltaCore
         if (request.Type is not { } type) return true;
         bool hadClustersInFlight = _clusters.InFlight is not null, wasStarting = !_listeners.IsRequested, isExpected = false;
         DeltaResponse? listeners = _listeners.InFlight;
+        IsResumed |= type == ResourceType.Listener && request.InitialVersions.Count > 0;
         _intentions.Receive(request);
         _certificates.Receive(request);
         foreach (DeltaSubscription subscription in _subscriptions)
@@ -138,7 +146,7 @@ internal sealed class DeltaCore
     /// Updates or removes a listener that enforces intentions, without waiting for an upstream. An update has its own response, so that a
     /// rejection concerns that listener.
     /// </summary>
-    private DeltaResponse? SendProtectedListener() => Send(_listeners, _guard.FindRemovals()) ?? (
+    private DeltaResponse? SendProtectedListener() => Send(_listeners, _guard.FindRemovals() ?? Withheld.FindRemovals()) ?? (
         _listeners.FindUpserts(listener => listener.IsProtected && _listeners.FindHeldVersion(listener.Name) is not null) is { } due
             ? Send(_listeners, due with { Resources = [due.Resources[0]] }) : null);
 
