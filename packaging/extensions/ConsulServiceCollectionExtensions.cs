@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Hosting.Server;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -17,7 +18,7 @@ public static class ConsulServiceCollectionExtensions
     /// methods of this class call it too.
     /// </summary>
     /// <param name="services">The services to add to.</param>
-    /// <param name="configure">Overrides the <c>CONSUL_*</c> environment variables.</param>
+    /// <param name="configure">Overrides the <c>CONSUL_*</c> environment variables and the <c>Consul</c> section.</param>
     public static IServiceCollection AddConsulAgent(this IServiceCollection services, Action<ConsulAgentOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(services);
@@ -26,7 +27,9 @@ public static class ConsulServiceCollectionExtensions
         services.TryAddSingleton(static provider =>
         {
             var options = provider.GetRequiredService<IOptionsMonitor<ConsulAgentOptions>>();
-            return new AgentClient(() => options.CurrentValue, provider.GetService<TimeProvider>() ?? TimeProvider.System);
+            return new AgentClient(
+                () => options.CurrentValue, provider.GetService<TimeProvider>() ?? TimeProvider.System,
+                provider.GetService<IConfiguration>());
         });
         services.TryAddSingleton(static provider =>
             new ConsulKvClient(provider.GetRequiredService<AgentClient>(), provider.GetRequiredService<ILogger<ConsulKvClient>>()));
@@ -35,8 +38,8 @@ public static class ConsulServiceCollectionExtensions
 
     /// <summary>
     /// Adds service discovery, and resolves addresses such as <c>http://web</c> to the healthy instances of a service. Endpoints in the
-    /// configuration take precedence. Addresses with a domain or a port, IP addresses, <c>localhost</c> and names without a healthy
-    /// instance are used as they are.
+    /// configuration take precedence. Addresses with a port, IP addresses, <c>localhost</c> and names without a healthy instance are used
+    /// as they are.
     /// </summary>
     /// <param name="services">The services to add to.</param>
     /// <param name="configure">Selects the instances.</param>
@@ -45,7 +48,8 @@ public static class ConsulServiceCollectionExtensions
     {
         services.AddConsulAgent().AddServiceDiscovery();
         OptionsBuilder<ConsulDiscoveryOptions> options = services.AddOptions<ConsulDiscoveryOptions>()
-            .Validate(static options => options.MaxServices > 0, "MaxServices must be positive.");
+            .Validate(static options => options.MaxServices > 0, "MaxServices must be positive.")
+            .Validate(static options => options.MaxStreams >= 0, "MaxStreams must not be negative.");
         if (configure is not null) options.Configure(configure);
         services.TryAddSingleton<ServiceWatchCache>();
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IServiceEndpointProviderFactory, ConsulEndpointProviderFactory>());
@@ -75,7 +79,7 @@ public static class ConsulServiceCollectionExtensions
             provider.GetRequiredService<IOptionsMonitor<ConsulRegistrationOptions>>().Get(serviceName),
             provider.GetRequiredService<AgentClient>(),
             provider.GetRequiredService<HealthCheckService>(),
-            provider.GetService<IServer>(),
+            () => Listener.FindAll(provider.GetService<IServer>(), provider.GetService<IConfiguration>()),
             provider.GetRequiredService<ILoggerFactory>().CreateLogger("Consul.Fast.Extensions.Registration")));
     }
 }

@@ -1,10 +1,9 @@
 using System.Globalization;
-using System.Text.RegularExpressions;
 
 namespace Consul.Fast.Testing;
 
 /// <summary>The node name, ports, token and command line of a test agent. Values in the test's own configuration take precedence.</summary>
-internal sealed partial class AgentSetup
+internal sealed class AgentSetup
 {
     private static readonly string[] s_portNames = ["http", "dns", "grpc", "server", "serf_lan"];
 
@@ -13,17 +12,19 @@ internal sealed partial class AgentSetup
     public AgentSetup(TestAgentOptions options)
     {
         _options = options;
-        string config = StringOrComment().Replace(options.Config ?? "", "${string}");
-        string ports = string.Join(' ', PortsBlock().Matches(config).Select(static block => block.Value));
-        Ports = s_portNames.Zip(FreePorts.Find(s_portNames.Length)).ToDictionary(
+        var config = new HclSettings(options.Config ?? "");
+
+        // An agent with peering opens port 8503 by default. Without peering, the port would change what ports.grpc serves.
+        bool hasTlsPort = config.Find("api_version") == "1.21" || config.Find("peering.enabled") == "true"
+            || config.Find("ports.grpc_tls") is not null;
+        string[] names = hasTlsPort ? [.. s_portNames, "grpc_tls"] : s_portNames;
+        Ports = names.Zip(FreePorts.Find(names.Length)).ToDictionary(
             static port => port.First,
-            port => FindValue(ports, port.First) is { } text && int.TryParse(text, CultureInfo.InvariantCulture, out int number)
-                ? number
-                : port.Second);
+            port => int.TryParse(config.Find($"ports.{port.First}"), CultureInfo.InvariantCulture, out int number) ? number : port.Second);
         if (Ports["http"] is <= 0 or > ushort.MaxValue)
             throw new ArgumentException("Config must leave ports.http enabled: TestAgent checks readiness there.", nameof(options));
-        NodeName = FindValue(config, "node_name") ?? $"test-{Guid.NewGuid():N}";
-        Token = FindValue(config, "initial_management") ?? FindValue(config, "master|acl_master_token")
+        NodeName = config.Find("node_name") ?? $"test-{Guid.NewGuid():N}";
+        Token = config.Find("acl.tokens.initial_management") ?? config.Find("acl.tokens.master") ?? config.Find("acl_master_token")
             ?? (options.EnableAcls ? Guid.NewGuid().ToString() : null);
     }
 
@@ -58,15 +59,4 @@ internal sealed partial class AgentSetup
         string mode = dataDirectory is null ? "-dev" : $"-data-dir={dataDirectory}";
         return ["agent", mode, $"-node={NodeName}", .. settings.Select(static setting => $"-hcl={setting}")];
     }
-
-    /// <summary>Returns the last non-empty string or number that is assigned to a key.</summary>
-    private static string? FindValue(string config, string keyPattern) =>
-        Regex.Matches(config, $"""(?<![\w-])"?(?:{keyPattern})"?\s*[=:]\s*(?:"(?<value>[^"]+)"|(?<value>-?\d+))""")
-            .LastOrDefault()?.Groups["value"].Value;
-
-    [GeneratedRegex("""(?<string>"(?:[^"\\]|\\.)*")|(?:#|//)[^\n]*|/\*.*?\*/""", RegexOptions.Singleline)]
-    private static partial Regex StringOrComment();
-
-    [GeneratedRegex("""\bports"?\s*[=:]?\s*\{[^}]*\}""")]
-    private static partial Regex PortsBlock();
 }

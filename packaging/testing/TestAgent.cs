@@ -34,10 +34,12 @@ public sealed class TestAgent : IDisposable, IAsyncDisposable
         Address = new Uri($"http://127.0.0.1:{_setup.Ports["http"]}");
         DnsEndPoint = GetEndPoint("dns");
         GrpcEndPoint = GetEndPoint("grpc");
+        GrpcTlsEndPoint = GetEndPoint("grpc_tls");
         SerfEndPoint = GetEndPoint("serf_lan");
         _dataDirectory = options.Persistent ? Directory.CreateTempSubdirectory("consul-fast-") : null;
 
-        IPEndPoint GetEndPoint(string name) => new(IPAddress.Loopback, _setup.Ports[name] is > 0 and <= 65535 and int port ? port : 0);
+        IPEndPoint GetEndPoint(string name) =>
+            new(IPAddress.Loopback, _setup.Ports.GetValueOrDefault(name) is > 0 and <= 65535 and int port ? port : 0);
     }
 
     /// <summary>The address of the HTTP API.</summary>
@@ -48,6 +50,9 @@ public sealed class TestAgent : IDisposable, IAsyncDisposable
 
     /// <summary>The plaintext gRPC port, which serves xDS. The port is 0 if the configuration disables it.</summary>
     public IPEndPoint GrpcEndPoint { get; }
+
+    /// <summary>The gRPC port that cluster peers dial. The port is 0 unless the configuration enables peering or sets it.</summary>
+    public IPEndPoint GrpcTlsEndPoint { get; }
 
     /// <summary>The LAN gossip port, which another agent can join.</summary>
     public IPEndPoint SerfEndPoint { get; }

@@ -149,6 +149,71 @@ public sealed class ConfigurationTests
     }
 
     [Fact]
+    public async Task Optional_source_does_not_wait_for_a_missing_agent()
+    {
+        await using TestAgent agent = await TestAgents.StartAsync(new() { Persistent = true });
+        await agent.StopAsync();
+        var log = new LogRecorder();
+
+        using ConfigurationManager configuration = await Task.Run(
+            () => Load(agent, log, static source => (source.Optional, source.TimeProvider) = (true, new FakeTimeProvider()))).WaitAsync(Until.Deadline);
+
+        Assert.Equal(1, log.Count("Connection refused"));
+    }
+
+    [Fact]
+    public async Task Source_without_readable_keys_warns_or_fails()
+    {
+        await using TestAgent agent = await TestAgents.StartAsync(new() { EnableAcls = true });
+        await agent.PutAsync("kv/app/A", "1");
+        var log = new LogRecorder();
+
+        using ConfigurationManager configuration = Load(agent, log, static source => source.Agent.Token = null);
+        var error = Assert.Throws<ConsulAgentException>(() => Load(agent, log, static source => (source.Agent.Token, source.FailIfEmpty) = (null, true)));
+
+        Assert.StartsWith("There are no keys under \"app/\" that the token may read. No token is configured.", error.Message, StringComparison.Ordinal);
+        Assert.Equal($"Warning: Starting without settings. {error.Message} ", log.Text);
+    }
+
+    [Fact]
+    public async Task Json_is_expanded_on_request_and_outlasts_an_invalid_version()
+    {
+        await using TestAgent agent = await TestAgents.StartAsync();
+        await agent.PutAsync("kv/app", "\uFEFF" + """{"Shop":{"Color":"blue","Sizes":[1,2]}, /* comment */ "A":"json"}""");
+        await agent.PutAsync("kv/app/A", "\uFEFFkey");
+        await agent.PutAsync("kv/app/Db", """{"Port":5432}""");
+        await agent.PutAsync("kv/apple", """{"Other":1}""");
+        var log = new LogRecorder();
+        using ConfigurationManager plain = Load(agent, log), expanded = Load(agent, log, static source => source.ExpandJson = true);
+        Assert.Equal("""A=key Db={"Port":5432}""", Describe(plain));
+        Assert.Equal("A=key Db:Port=5432 Shop:Color=blue Shop:Sizes:0=1 Shop:Sizes:1=2", Describe(expanded));
+
+        await agent.PutAsync("kv/app/Db", """{"Port":""");
+        await agent.PutAsync("kv/app", """{"Shop":{"Color":"red"}}""");
+
+        await Until.True(() => Describe(expanded) == "A=key Db:Port=5432 Shop:Color=red");
+        Assert.Equal(1, log.Count("The key app/Db is not valid JSON"));
+        var error = Assert.Throws<ConsulAgentException>(() => Load(agent, log, static source => source.ExpandJson = true));
+        Assert.StartsWith("The key app/Db is not valid JSON", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Agent_comes_from_the_configuration_but_never_from_its_own_keys()
+    {
+        await using TestAgent agent = await TestAgents.StartAsync(new() { EnableAcls = true });
+        await agent.PutAsync("kv/app/CONSUL_HTTP_ADDR", "unix:///elsewhere");
+        WebApplicationBuilder builder = WebApps.CreateBuilder();
+        builder.Configuration.AddInMemoryCollection([new("Consul:Address", agent.Address.OriginalString), new("Consul:Token", agent.Token)]);
+        builder.Configuration.AddConsulKv("app/");
+        builder.Services.AddConsulAgent();
+        await using WebApplication app = await builder.StartAsync();
+
+        await app.Services.GetRequiredService<ConsulKvClient>().PutAsync("app/A", "1"u8.ToArray());
+
+        await Until.True(() => app.Configuration["A"] == "1");
+    }
+
+    [Fact]
     public async Task Failing_callback_does_not_end_the_stream()
     {
         await using TestAgent agent = await TestAgents.StartAsync();

@@ -4,6 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Configuration;
 
 namespace Consul.Fast.Extensions.Tests;
 
@@ -47,6 +48,16 @@ public sealed class ConnectionTests : IDisposable
         Assert.Equal("option", Resolve(new() { Token = "option" }, variables).ReadToken());
         Assert.Equal("cas", Resolve(new(), variables).CaPath);
         Assert.Null(Resolve(new(), "").ReadToken());
+    }
+
+    [Theory]
+    [InlineData("", "Consul:Address=section:1 Consul:Token=section", "http://section:1", "section")]
+    [InlineData("CONSUL_HTTP_ADDR=variable:1 CONSUL_HTTP_TOKEN=variable", "Consul:Address=section:1 Consul:TokenFile=absent", "http://variable:1", "variable")]
+    [InlineData("CONSUL_HTTP_ADDR=variable:1", "CONSUL_HTTP_ADDR=host:1 Consul:UseTls=true", "https://host:1", null)]
+    public void Configuration_completes_and_overrides_the_variables(string variables, string settings, string address, string? token)
+    {
+        AgentSettings resolved = Resolve(new(), variables, settings);
+        Assert.Equal((address, token), (resolved.ToString(), resolved.ReadToken()));
     }
 
     [Fact]
@@ -131,9 +142,13 @@ public sealed class ConnectionTests : IDisposable
             cause, (await Assert.ThrowsAsync<ConsulAgentException>(() => GetLeaderAsync(Options(change)))).Message, StringComparison.Ordinal);
     }
 
-    private static AgentSettings Resolve(ConsulAgentOptions options, string variables) => new(
+    private static AgentSettings Resolve(ConsulAgentOptions options, string variables, string settings = "") => new(
         options,
-        name => variables.Split(' ').Select(static text => text.Split('=', 2)).FirstOrDefault(parts => parts[0] == name)?[1]);
+        new AgentVariables(name => Split(variables).FirstOrDefault(pair => pair.Key == name).Value,
+            new ConfigurationBuilder().AddInMemoryCollection(Split(settings)).Build()));
+
+    private static IEnumerable<KeyValuePair<string, string?>> Split(string pairs) => pairs.Split(' ', StringSplitOptions.RemoveEmptyEntries)
+        .Select(static text => text.Split('=', 2)).Select(static parts => new KeyValuePair<string, string?>(parts[0], parts[1]));
 
     private static async Task<string> GetLeaderAsync(ConsulAgentOptions options)
     {

@@ -5,15 +5,14 @@ using Grpc.Net.Client;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Primitives;
 using Microsoft.Extensions.ServiceDiscovery;
 using Xunit.Abstractions;
 using Yarp.ReverseProxy;
-using Yarp.ReverseProxy.Configuration;
 using Yarp.ReverseProxy.Model;
+using static Consul.Fast.Extensions.Tests.Resolution;
 
 namespace Consul.Fast.Extensions.Tests;
 
@@ -69,12 +68,8 @@ public sealed class DiscoveryTests(ITestOutputHelper output)
         await using WebApplication one = await StartWebAsync(agent, "one"), two = await StartWebAsync(agent, "two", "localhost");
         var time = new FakeTimeProvider();
         WebApplicationBuilder builder = WebApps.CreateBuilder();
-        builder.Services.AddSingleton<TimeProvider>(time).AddConsulAgent(agent.Connect).AddConsulServiceDiscovery();
-        var destinations = new Dictionary<string, DestinationConfig> { ["web"] = new() { Address = "http://web" } };
-        builder.Services.AddReverseProxy().AddServiceDiscoveryDestinationResolver().LoadFromMemory(
-            [new RouteConfig { RouteId = "all", ClusterId = "web", Match = new RouteMatch { Path = "{**rest}" } }],
-            [new ClusterConfig { ClusterId = "web", LoadBalancingPolicy = "RoundRobin", Destinations = destinations }]);
-        await using WebApplication proxy = await builder.StartAsync(static app => app.MapReverseProxy());
+        builder.Services.AddSingleton<TimeProvider>(time).AddConsulAgent(agent.Connect);
+        await using WebApplication proxy = await builder.StartGatewayAsync("http://web");
         using var http = new HttpClient { BaseAddress = new Uri(proxy.Urls.Single()) };
         ExpireProviders(time);
 
@@ -173,13 +168,48 @@ public sealed class DiscoveryTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public async Task Names_fall_back_to_DNS_until_a_missing_agent_appears()
+    {
+        await using TestAgent agent = await TestAgents.StartAsync(new() { Persistent = true });
+        await agent.RegisterWebAsync("one", 1001);
+        await agent.StopAsync();
+        var log = new LogRecorder();
+        await using ServiceProvider services = CreateServices(agent).AddConsulAgent(static options => options.Timeout = TimeSpan.FromDays(1))
+            .AddLogging(logging => logging.AddProvider(log)).BuildServiceProvider();
+
+        Assert.Equal(Fallback, await ResolveAsync(services, "http://web").WaitAsync(Until.Deadline));
+        Assert.Equal(1, log.Count("Warning: The name web falls back to DNS until the agent responds"));
+        await agent.RestartAsync();
+
+        await Until.True(async () => await ResolveAsync(services, "http://web") == "127.0.0.1:1001");
+    }
+
+    [Fact]
+    public async Task Many_services_share_few_connections_and_still_follow_changes()
+    {
+        await using TestAgent agent = await TestAgents.StartAsync(new() { Config = "limits { http_max_conns_per_client = 50 }" });
+        var log = new LogRecorder();
+        await using ServiceProvider one = Create(), two = Create();
+        await Task.WhenAll(from services in new[] { one, two } from i in Enumerable.Range(0, 99) select ResolveAsync(services, $"http://s{i}"));
+        Assert.Equal(Fallback, await ResolveAsync(one, "http://web"));
+
+        await agent.RegisterWebAsync("one", 1001);
+
+        await Until.True(async () => await ResolveAsync(one, "http://web") == "127.0.0.1:1001");
+        Assert.Equal(0, log.Count("Cannot follow"));
+
+        ServiceProvider Create() => CreateServices(agent).AddLogging(logging => logging.AddProvider(log)).BuildServiceProvider();
+    }
+
+    [Fact]
     public async Task Unused_service_frees_its_slot()
     {
         await using TestAgent agent = await TestAgents.StartAsync();
         await using ServiceProvider services = CreateServices(agent, static options => options.MaxServices = 2).BuildServiceProvider();
         var cache = services.GetRequiredService<ServiceWatchCache>();
-        ServiceQuery a = new("a", null), b = new("b", null), c = new("c", null);
-        ServiceWatch first = cache.Acquire(a), second = cache.Acquire(b);
+        (string a, string b, string c) = ("a", "b", "c");
+        ServiceWatch first = cache.Acquire(a)!, second = cache.Acquire(b)!;
+        Assert.Equal([true, true, false], "x.test y.test z.test".Split(' ').Select(host => cache.Acquire(host) is not null));
 
         Assert.Contains("MaxServices", Assert.Throws<InvalidOperationException>(() => cache.Acquire(c)).Message, StringComparison.Ordinal);
         cache.Release(b);
@@ -202,19 +232,6 @@ public sealed class DiscoveryTests(ITestOutputHelper output)
 
         result.Invalidate();
         Assert.Equal((false, true), (changedFirst, composite.HasChanged));
-    }
-
-    private static IServiceCollection CreateServices(TestAgent agent, Action<ConsulDiscoveryOptions>? configure = null) =>
-        new ServiceCollection()
-            .AddSingleton<IConfiguration>(new ConfigurationManager().AddInMemoryCollection([new("Services:configured:default:0", "127.0.0.9:9")]).Build())
-            .AddConsulAgent(agent.Connect)
-            .AddConsulServiceDiscovery(configure)
-            .ConfigureHttpClientDefaults(static http => http.AddServiceDiscovery());
-
-    private static async Task<string> ResolveAsync(IServiceProvider services, string address)
-    {
-        ServiceEndpointSource source = await services.GetRequiredService<ServiceEndpointResolver>().GetEndpointsAsync(address, default);
-        return string.Join(' ', source.Endpoints.Select(static endpoint => endpoint.ToString()).Order(StringComparer.Ordinal));
     }
 
     /// <summary>Service discovery checks every 10 seconds for providers that were not used since the last check.</summary>

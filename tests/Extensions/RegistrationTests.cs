@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
@@ -163,14 +164,43 @@ public sealed class RegistrationTests
     [InlineData("", null, null, 0)]
     public void Address_and_port_come_from_the_web_server(string urls, int? configuredPort, string? address, int port)
     {
-        var service = ServiceDefinition.Create("web", new() { Port = configuredPort }, urls.Split(' ', StringSplitOptions.RemoveEmptyEntries));
+        ServiceDefinition service = Define(urls, new() { Port = configuredPort });
         Assert.Equal((address, port), (service.Address, service.Port));
     }
 
-    private static WebApplicationBuilder CreateBuilder(
-        Action<ConsulAgentOptions> connect, LogRecorder? log = null, Action<ConsulRegistrationOptions>? configure = null)
+    [Theory]
+    [InlineData("https://localhost:443 http://localhost:80", "endpoint-http=80 endpoint-https=443")]
+    [InlineData("http://127.0.0.2:80 https://[::]:443 https://[::]:444", "endpoint-http=80 endpoint-https=443")]
+    [InlineData("http://127.0.0.2:80 https://127.0.0.3:443", "endpoint-http=80")]
+    public void Metadata_has_the_port_of_each_scheme_at_the_address(string urls, string expected) =>
+        Assert.Equal(expected, string.Join(' ', Define(urls, new()).Meta.Select(static pair => $"{pair.Key}={pair.Value}")));
+
+    [Fact]
+    public async Task Instances_with_one_port_stay_apart()
     {
-        WebApplicationBuilder builder = WebApps.CreateBuilder(log);
+        await using TestAgent agent = await TestAgents.StartAsync();
+        IPAddress one = Loopback.PrivateAddress(), two = Loopback.PrivateAddress();
+        await using WebApplication survivor = await StartAsync(one);
+        await using (await StartAsync(two)) await Until.True(async () => await ListPassingAsync() is [_, _]);
+
+        await Until.True(async () => await ListPassingAsync() is [var address] && address == one.ToString());
+        Assert.Equal(2, (await agent.GetAsync("agent/services")).AsObject().Count);
+
+        Task<WebApplication> StartAsync(IPAddress address) => CreateBuilder(
+            agent.Connect, configure: static options => options.Ttl = TimeSpan.FromSeconds(1), endPoint: new(address, 8080)).StartAsync();
+
+        async Task<string[]> ListPassingAsync() =>
+            [.. (await agent.GetAsync("health/service/web?passing")).AsArray().Select(static each => (string)each!["Service"]!["Address"]!)];
+    }
+
+    private static ServiceDefinition Define(string urls, ConsulRegistrationOptions options) => ServiceDefinition.Create("web", options,
+        ServiceDefinition.SelectListeners(options, urls.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(Listener.Parse).OfType<Listener>()));
+
+    private static WebApplicationBuilder CreateBuilder(
+        Action<ConsulAgentOptions> connect, LogRecorder? log = null, Action<ConsulRegistrationOptions>? configure = null,
+        IPEndPoint? endPoint = null)
+    {
+        WebApplicationBuilder builder = WebApps.CreateBuilder(log, endPoint: endPoint);
         builder.Services.AddConsulAgent(connect).AddConsulRegistration("web", options =>
         {
             options.CheckInterval = TimeSpan.FromMilliseconds(50);

@@ -94,13 +94,38 @@ public sealed class StreamWatchTests : IAsyncLifetime, IDisposable
         await (await AcceptRetryAsync()).RespondAsync(307, header: ("Location", $"{_agent.Address}/elsewhere"));
         Exchange last = await AcceptRetryAsync();
         await last.RespondAsync(404);
+        await (await _agent.AcceptAsync()).RespondAsync(404, "no such page");
 
-        await _log.WaitForAsync("it must run Consul.Fast");
+        await _log.WaitForAsync("status 404: no such page");
         Assert.Equal("GET /v1/stream/kv/app/?recurse", last.Target);
         Assert.DoesNotContain("Last-Event-ID", last.Headers);
         Assert.Equal(1, _log.Count("The agent ended the stream: <hidden> expired"));
         Assert.Equal(1, _log.Count("status 502: bad gateway for <hidden>"));
         Assert.DoesNotContain(Secret, _log.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Blocking_queries_replace_the_stream_while_the_servers_run_Consul()
+    {
+        await _first.SendEventsAsync("event: error\ndata: {\"Error\":\"Change streams are not supported by a server that runs Consul\"}\n\n");
+        Exchange query = await _agent.AcceptAsync();
+        Assert.Equal("GET /v1/kv/app/?recurse", query.Target);
+        await query.RespondAsync(200, """[{"Key":"app/B","Value":"Mg=="}]""", ("X-Consul-Index", "60"));
+        await Until.True(() => ConfigurationTests.Describe(_configuration) == "B=2");
+
+        // A restore lowers the index, and leaves the prefix empty.
+        query = await AcceptRetryAsync();
+        Assert.Equal("GET /v1/kv/app/?recurse&index=60&wait=20s", query.Target);
+        await query.RespondAsync(404, header: ("X-Consul-Index", "7"));
+        query = await AcceptRetryAsync();
+        Assert.Equal(("GET /v1/kv/app/?recurse&index=7&wait=20s", ""), (query.Target, ConfigurationTests.Describe(_configuration)));
+
+        _time.Advance(StreamWatch.StreamRetryInterval);
+        await query.RespondAsync(404, header: ("X-Consul-Index", "7"));
+        Exchange stream = await AcceptRetryAsync();
+        Assert.Equal("GET /v1/stream/kv/app/?recurse", stream.Target);
+        Assert.DoesNotContain("Last-Event-ID", stream.Headers);
+        Assert.Equal((1, 0), (_log.Count("with blocking queries"), _log.Count("Warning")));
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using System.Net.Http.Headers;
 using System.Text;
+using Microsoft.Extensions.Configuration;
 
 namespace Consul.Fast.Extensions;
 
@@ -17,11 +18,13 @@ internal sealed class AgentClient : IDisposable
     private static readonly HttpRequestOptionsKey<AgentSettings> s_settings = new(nameof(AgentSettings));
 
     private readonly Func<ConsulAgentOptions> _options;
+    private readonly AgentVariables _variables;
     private readonly HttpClient _http;
 
-    public AgentClient(Func<ConsulAgentOptions> options, TimeProvider time)
+    public AgentClient(Func<ConsulAgentOptions> options, TimeProvider time, IConfiguration? configuration = null)
     {
         _options = options;
+        _variables = new AgentVariables(Environment.GetEnvironmentVariable, configuration);
         Time = time;
         // Reading the settings here also reports invalid ones at startup.
         TimeSpan timeout = GetSettings().Timeout;
@@ -49,9 +52,9 @@ internal sealed class AgentClient : IDisposable
     public static string Redact(string text, string? token) =>
         token is null ? text : text.Replace(token, "<hidden>", StringComparison.OrdinalIgnoreCase);
 
-    public AgentSettings GetSettings() => new(_options(), Environment.GetEnvironmentVariable);
+    public AgentSettings GetSettings() => new(_options(), _variables);
 
-    /// <summary>Returns a response with a successful status.</summary>
+    /// <summary>Returns a response with a successful status, or one that the request accepts.</summary>
     public async Task<HttpResponseMessage> SendAsync(AgentRequest request, CancellationToken cancellation)
     {
         AgentSettings settings = GetSettings();
@@ -64,7 +67,7 @@ internal sealed class AgentClient : IDisposable
         try
         {
             HttpResponseMessage response = await _http.SendAsync(message, request.Completion, either.Token).ConfigureAwait(false);
-            if (response.IsSuccessStatusCode) return response;
+            if (response.IsSuccessStatusCode || request.Accepts?.Invoke(response) == true) return response;
             using (response)
             {
                 string reason = await ReadReasonAsync(response, token, either.Token).ConfigureAwait(false);

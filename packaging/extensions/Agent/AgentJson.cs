@@ -10,6 +10,7 @@ namespace Consul.Fast.Extensions;
 [JsonSerializable(typeof(KvRollback))]
 [JsonSerializable(typeof(KvResync))]
 [JsonSerializable(typeof(KvCommit))]
+[JsonSerializable(typeof(HealthInstance[]))]
 [JsonSerializable(typeof(HealthResync))]
 [JsonSerializable(typeof(HealthCommit))]
 [JsonSerializable(typeof(StreamError))]

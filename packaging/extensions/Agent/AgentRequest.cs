@@ -20,5 +20,8 @@ internal sealed class AgentRequest(HttpMethod method, string path)
 
     public string? LastEventId { get; init; }
 
+    /// <summary>Selects the responses that are no error, despite their status.</summary>
+    public Func<HttpResponseMessage, bool>? Accepts { get; init; }
+
     public HttpCompletionOption Completion { get; init; } = HttpCompletionOption.ResponseContentRead;
 }

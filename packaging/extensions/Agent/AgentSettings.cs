@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Consul.Fast.Extensions;
 
-/// <summary>The effective settings of one request: the options, completed from the environment.</summary>
+/// <summary>The effective settings of one request: the options, completed from the environment and the configuration.</summary>
 internal sealed class AgentSettings
 {
     private const string UnixScheme = "unix://";
@@ -11,41 +11,45 @@ internal sealed class AgentSettings
     private readonly string? _tokenFile;
 
     /// <exception cref="InvalidOperationException">A setting is invalid.</exception>
-    public AgentSettings(ConsulAgentOptions options, Func<string, string?> environment)
+    public AgentSettings(ConsulAgentOptions options, AgentVariables variables)
     {
         Timeout = options.Timeout > TimeSpan.Zero && options.Timeout <= TimeSpan.FromDays(1)
             ? options.Timeout
             : throw new InvalidOperationException("ConsulAgentOptions.Timeout must be positive, and at most one day.");
-        (_token, _tokenFile) = string.IsNullOrEmpty(options.Token) && string.IsNullOrEmpty(options.TokenFile)
-            ? (GetText(null, "CONSUL_HTTP_TOKEN"), GetText(null, "CONSUL_HTTP_TOKEN_FILE"))
-            : (options.Token, options.TokenFile);
-        if (GetText(options.BasicAuth, "CONSUL_HTTP_AUTH") is { } credentials)
-            BasicAuth = Convert.ToBase64String(Encoding.UTF8.GetBytes(credentials.Contains(':') ? credentials : credentials + ":"));
-        VerifiesCertificate = GetFlag(options.VerifyCertificate, "CONSUL_HTTP_SSL_VERIFY") ?? true;
-        CaPath = GetText(options.CaPath, "CONSUL_CAPATH");
-        CaFile = GetText(options.CaFile, "CONSUL_CACERT");
-        ClientCertificateFile = GetText(options.ClientCertificateFile, "CONSUL_CLIENT_CERT");
-        ClientKeyFile = GetText(options.ClientKeyFile, "CONSUL_CLIENT_KEY");
-        TlsServerName = GetText(options.TlsServerName, "CONSUL_TLS_SERVER_NAME");
+        (string? Token, string? File)[] credentials =
+        [
+            (options.Token, options.TokenFile),
+            (variables.GetVariable("CONSUL_HTTP_TOKEN"), variables.GetVariable("CONSUL_HTTP_TOKEN_FILE")),
+            (variables.GetSetting(nameof(options.Token)), variables.GetSetting(nameof(options.TokenFile))),
+        ];
+        (_token, _tokenFile) = Array.Find(credentials, static each => !string.IsNullOrEmpty(each.Token + each.File));
+        if (GetText(options.BasicAuth, nameof(options.BasicAuth), "CONSUL_HTTP_AUTH") is { } login)
+            BasicAuth = Convert.ToBase64String(Encoding.UTF8.GetBytes(login.Contains(':') ? login : login + ":"));
+        VerifiesCertificate = GetFlag(options.VerifyCertificate, nameof(options.VerifyCertificate), "CONSUL_HTTP_SSL_VERIFY") ?? true;
+        CaPath = GetText(options.CaPath, nameof(options.CaPath), "CONSUL_CAPATH");
+        CaFile = GetText(options.CaFile, nameof(options.CaFile), "CONSUL_CACERT");
+        ClientCertificateFile = GetText(options.ClientCertificateFile, nameof(options.ClientCertificateFile), "CONSUL_CLIENT_CERT");
+        ClientKeyFile = GetText(options.ClientKeyFile, nameof(options.ClientKeyFile), "CONSUL_CLIENT_KEY");
+        TlsServerName = GetText(options.TlsServerName, nameof(options.TlsServerName), "CONSUL_TLS_SERVER_NAME");
         if (ClientCertificateFile is null != ClientKeyFile is null)
             throw new InvalidOperationException("Set both the client certificate (CONSUL_CLIENT_CERT) and its key (CONSUL_CLIENT_KEY).");
 
-        string address = GetText(options.Address, "CONSUL_HTTP_ADDR") ?? "127.0.0.1:8500";
+        string address = GetText(options.Address, nameof(options.Address), "CONSUL_HTTP_ADDR") ?? "127.0.0.1:8500";
         if (address.StartsWith(UnixScheme, StringComparison.Ordinal)) (SocketPath, address) = (address[UnixScheme.Length..], "localhost");
-        bool usesTls = GetFlag(options.UseTls, "CONSUL_HTTP_SSL") ?? false;
+        bool usesTls = GetFlag(options.UseTls, nameof(options.UseTls), "CONSUL_HTTP_SSL") ?? false;
         if (!address.Contains("://", StringComparison.Ordinal)) address = $"http://{address}";
         if (usesTls && address.StartsWith("http:", StringComparison.OrdinalIgnoreCase)) address = address.Insert("http".Length, "s");
         Address = ParseAddress(address);
 
-        string? GetText(string? option, string variable) =>
-            !string.IsNullOrEmpty(option) ? option : environment(variable) is { Length: > 0 } value ? value : null;
+        string? GetText(string? option, string name, string variable) =>
+            !string.IsNullOrEmpty(option) ? option : variables.GetVariable(variable) ?? variables.GetSetting(name);
 
-        bool? GetFlag(bool? option, string variable) => option ?? GetText(null, variable)?.ToUpperInvariant() switch
+        bool? GetFlag(bool? option, string name, string variable) => option ?? GetText(null, name, variable)?.ToUpperInvariant() switch
         {
             null => null,
             "1" or "T" or "TRUE" => true,
             "0" or "F" or "FALSE" => false,
-            _ => throw new InvalidOperationException($"{variable} must be true or false."),
+            _ => throw new InvalidOperationException($"{variable} must be true or false, as must Consul:{name}."),
         };
     }
 
@@ -72,6 +76,8 @@ internal sealed class AgentSettings
     public string? TlsServerName { get; }
 
     public TimeSpan Timeout { get; }
+
+    public bool HasToken => !string.IsNullOrEmpty(_token + _tokenFile);
 
     /// <summary>Returns the current token, or null for the agent's default token.</summary>
     /// <exception cref="ConsulAgentException">The token is malformed, or its file cannot be read.</exception>

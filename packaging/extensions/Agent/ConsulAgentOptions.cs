@@ -1,8 +1,9 @@
 namespace Consul.Fast.Extensions;
 
 /// <summary>
-/// How to reach the agent. A property that is null takes its value from the environment variable that it names. The token is read for
-/// each request, and the TLS files for each connection, so they can change while the application runs.
+/// How to reach the agent. A property that is null takes its value from the environment variable that it names, or else from the
+/// configuration, such as <c>Consul:Address</c>. The token is read for each request, and the TLS files for each connection, so they can
+/// change while the application runs.
 /// </summary>
 public sealed class ConsulAgentOptions
 {

@@ -39,4 +39,23 @@ internal static partial class Log
 
     [LoggerMessage(12, LogLevel.Warning, "The service {Name} has no healthy instance that the token may read; its name falls back to DNS.")]
     public static partial void NoHealthyInstance(this ILogger logger, string name);
+
+    [LoggerMessage(13, LogLevel.Warning, "The name {Name} falls back to DNS until the agent responds. {Cause}")]
+    public static partial void ResolvingWithoutAgent(this ILogger logger, string name, string cause);
+
+    [LoggerMessage(14, LogLevel.Warning, "No healthy instance has the scheme and the endpoint of {Address}; it falls back to DNS.")]
+    public static partial void NoMatchingEndpoint(this ILogger logger, string address);
+
+    [LoggerMessage(15, LogLevel.Information, "Following {Subject} with blocking queries, because the agent or its servers run Consul.")]
+    public static partial void UsingBlockingQueries(this ILogger logger, string subject);
+
+    [LoggerMessage(16, LogLevel.Warning, "Starting without settings. {Cause}")]
+    public static partial void NoSettings(this ILogger logger, string cause);
+
+    [LoggerMessage(17, LogLevel.Warning, "The key {Key} is not valid JSON; keeping its last settings. {Cause}")]
+    public static partial void InvalidJson(this ILogger logger, string key, string cause);
+
+    [LoggerMessage(18, LogLevel.Warning, "The agent is on another host or network, so clients may not reach {ServiceId} at {Address}. "
+        + "Set ConsulRegistrationOptions.Address, and Port if it is mapped.")]
+    public static partial void AddressIsUncertain(this ILogger logger, string serviceId, string address);
 }

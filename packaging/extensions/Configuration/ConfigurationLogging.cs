@@ -9,18 +9,10 @@ internal sealed class ConfigurationLogging(IConfiguration configuration, ILogger
 {
     public Task StartAsync(CancellationToken cancellationToken)
     {
-        Connect(configuration);
+        foreach (var provider in AgentVariables.ListProviders(configuration).OfType<ConsulKvConfigurationProvider>())
+            provider.UseHostLogging(loggers);
         return Task.CompletedTask;
     }
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    private void Connect(IConfiguration current)
-    {
-        foreach (IConfigurationProvider provider in (current as IConfigurationRoot)?.Providers ?? [])
-        {
-            if (provider is ConsulKvConfigurationProvider consul) consul.UseHostLogging(loggers);
-            else if (provider is ChainedConfigurationProvider chained) Connect(chained.Configuration);
-        }
-    }
 }

@@ -1,24 +1,32 @@
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Extensions;
 
 /// <summary>Serves the result of a <see cref="PrefixWatch"/>. Each result replaces all settings in one step.</summary>
 internal sealed class ConsulKvConfigurationProvider : ConfigurationProvider, IDisposable
 {
+    private const string Category = "Consul.Fast.Extensions.Configuration";
+
     private readonly ConsulKvConfigurationSource _source;
     private readonly string _prefix;
     private readonly AgentClient _agent;
     private readonly PrefixWatch _watch;
+    private ILogger _logger;
 
-    public ConsulKvConfigurationProvider(ConsulKvConfigurationSource source)
+    /// <summary>Why the source has loaded without settings, although it is not optional; null if it has not.</summary>
+    private string? _emptyCause;
+
+    /// <param name="source">The source's properties.</param>
+    /// <param name="earlier">The settings of the sources before this one, if the builder provides them.</param>
+    public ConsulKvConfigurationProvider(ConsulKvConfigurationSource source, IConfiguration? earlier)
     {
         ConsulKvClient.ValidateKey(source.Prefix);
         _source = source;
         _prefix = source.Prefix.EndsWith('/') ? source.Prefix : source.Prefix + "/";
-        _agent = new AgentClient(() => source.Agent, source.TimeProvider);
-        _watch = new PrefixWatch(_agent, _prefix, CreateLogger(source.LoggerFactory ?? NullLoggerFactory.Instance), Replace);
+        _logger = source.LoggerFactory?.CreateLogger(Category) ?? new StandardErrorLogger(Category);
+        _agent = new AgentClient(() => source.Agent, source.TimeProvider, earlier);
+        _watch = new PrefixWatch(_agent, _prefix, source.ExpandJson, _logger, Replace);
         _watch.Start();
     }
 
@@ -27,12 +35,18 @@ internal sealed class ConsulKvConfigurationProvider : ConfigurationProvider, IDi
     {
         try
         {
-            _watch.WaitForResultAsync(CancellationToken.None).GetAwaiter().GetResult();
+            _watch.WaitForResultAsync(isBrief: _source.Optional, CancellationToken.None).GetAwaiter().GetResult();
+            if (!_source.Optional) CheckResult();
         }
-        catch (ConsulAgentException)
+        catch (ConsulAgentException ex)
         {
-            // The watch logs the cause, and keeps retrying.
-            if (_source.Optional) return;
+            if (_source.Optional)
+            {
+                // The watch keeps retrying, and has logged any error of its own.
+                if (ex.InnerException is null) _logger.NoSettings(ex.Message);
+                return;
+            }
+
             // A builder does not dispose a provider that fails to load.
             Dispose();
             throw;
@@ -41,7 +55,9 @@ internal sealed class ConsulKvConfigurationProvider : ConfigurationProvider, IDi
 
     public void UseHostLogging(ILoggerFactory loggers)
     {
-        if (_source.LoggerFactory is null) _watch.SetLogger(CreateLogger(loggers));
+        if (_source.LoggerFactory is not null) return;
+        _watch.SetLogger(_logger = loggers.CreateLogger(Category));
+        if (_emptyCause is { } cause && _watch.IsEmpty) _logger.NoSettings(cause);
     }
 
     public void Dispose()
@@ -52,7 +68,17 @@ internal sealed class ConsulKvConfigurationProvider : ConfigurationProvider, IDi
 
     public override string ToString() => $"{nameof(ConsulKvConfigurationProvider)} for '{_prefix}'";
 
-    private static ILogger CreateLogger(ILoggerFactory loggers) => loggers.CreateLogger("Consul.Fast.Extensions.Configuration");
+    /// <summary>The agent omits the keys that the token may not read, so a missing token looks like an empty prefix.</summary>
+    private void CheckResult()
+    {
+        if (_watch.JsonError is { } invalid) throw new ConsulAgentException(invalid);
+        if (!_watch.IsEmpty) return;
+        _emptyCause = $"There are no keys under \"{_prefix}\" that the token may read."
+            + (_agent.GetSettings().HasToken ? "" : " No token is configured.")
+            + (_source.ExpandJson || _source.Prefix == _prefix ? "" : $" If the key {_source.Prefix} holds JSON, set ExpandJson.");
+        if (_source.FailIfEmpty) throw new ConsulAgentException(_emptyCause);
+        _logger.NoSettings(_emptyCause);
+    }
 
     private void Replace(Dictionary<string, string?> settings)
     {

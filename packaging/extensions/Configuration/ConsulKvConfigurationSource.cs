@@ -15,12 +15,24 @@ public sealed class ConsulKvConfigurationSource : IConfigurationSource
     /// <summary>Whether the application starts without the settings if they cannot be read. They are then loaded later.</summary>
     public bool Optional { get; set; }
 
-    /// <summary>How to reach the agent. Configuration is built before the services, so the source has its own options.</summary>
+    /// <summary>Whether a source that is not optional fails, instead of warning, if it has no key that the token may read.</summary>
+    public bool FailIfEmpty { get; set; }
+
+    /// <summary>
+    /// Whether a value that is a JSON object provides settings as <c>appsettings.json</c> does. <see cref="Prefix"/> may then also name a
+    /// key, such as <c>shop/Production</c>.
+    /// </summary>
+    public bool ExpandJson { get; set; }
+
+    /// <summary>
+    /// How to reach the agent. Configuration is built before the services, so the source has its own options. A host's builder completes
+    /// them from the earlier sources.
+    /// </summary>
     public ConsulAgentOptions Agent { get; set; } = new();
 
     /// <summary>
     /// Receives the source's log. If it is null, the source uses the host's logging from the host's start, provided that the services
-    /// include <see cref="ConsulServiceCollectionExtensions.AddConsulAgent"/>.
+    /// include <see cref="ConsulServiceCollectionExtensions.AddConsulAgent"/>. Until then, it prints warnings to standard error.
     /// </summary>
     public ILoggerFactory? LoggerFactory { get; set; }
 
@@ -28,5 +40,6 @@ public sealed class ConsulKvConfigurationSource : IConfigurationSource
     public TimeProvider TimeProvider { get; set; } = TimeProvider.System;
 
     /// <inheritdoc/>
-    public IConfigurationProvider Build(IConfigurationBuilder builder) => new ConsulKvConfigurationProvider(this);
+    public IConfigurationProvider Build(IConfigurationBuilder builder) =>
+        new ConsulKvConfigurationProvider(this, builder as IConfiguration);
 }

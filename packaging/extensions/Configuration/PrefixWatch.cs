@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json;
 using System.Text.Json.Serialization;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
@@ -13,20 +14,26 @@ internal sealed record KvCommit([property: JsonRequired] KvChange[] Changes);
 internal sealed record KvChange(string Key, KvEntry? Entry);
 
 /// <summary>Follows the keys under a prefix, and publishes them as settings.</summary>
-internal sealed class PrefixWatch(AgentClient agent, string prefix, ILogger logger, Action<Dictionary<string, string?>> publish)
-    : StreamWatch(agent, $"stream/kv/{AgentClient.Escape(prefix)}?recurse", $"the keys under \"{prefix}\"", logger)
+/// <param name="prefix">Ends with a slash. With <paramref name="expandsJson"/>, the key without that slash is included too.</param>
+internal sealed class PrefixWatch(
+    AgentClient agent, string prefix, bool expandsJson, ILogger logger, Action<Dictionary<string, string?>> publish)
+    : StreamWatch(agent, $"kv/{AgentClient.Escape(expandsJson ? prefix[..^1] : prefix)}?recurse", $"the keys under \"{prefix}\"", logger)
 {
-    /// <summary>Sorted, so that the same key always wins among keys that differ only in case.</summary>
+    /// <summary>Sorted, so that the same key wins among keys that differ only in case, and a key overrides its parent's JSON.</summary>
     private readonly SortedDictionary<string, string> _values = new(StringComparer.Ordinal);
-
     private Dictionary<string, string> _published = [];
 
-    protected override void ApplyResync(byte[] data)
-    {
-        KvEntry[] entries = Parse(data, AgentJson.Default.KvResync).Entries;
-        _values.Clear();
-        foreach (KvEntry entry in entries) Set(entry.Key, entry);
-    }
+    /// <summary>The settings of each key, which outlast a version with invalid JSON.</summary>
+    private Dictionary<string, KeyValuePair<string, string?>[]> _settings = [];
+
+    /// <summary>Describes a key of the last result whose JSON is invalid and has no earlier version; null if there is none.</summary>
+    public string? JsonError { get; private set; }
+
+    public bool IsEmpty { get; private set; } = true;
+
+    protected override void ApplyResync(byte[] data) => Replace(Parse(data, AgentJson.Default.KvResync).Entries);
+
+    protected override void ApplyList(byte[] data) => Replace(Parse(data, AgentJson.Default.KvEntryArray));
 
     protected override void ApplyChange(byte[] data)
     {
@@ -36,17 +43,53 @@ internal sealed class PrefixWatch(AgentClient agent, string prefix, ILogger logg
     protected override void Publish()
     {
         if (_values.Count == _published.Count && _values.All(pair => _published.GetValueOrDefault(pair.Key) == pair.Value)) return;
+        (JsonError, IsEmpty) = (null, _values.Count == 0);
+        _settings = _values.ToDictionary(static pair => pair.Key, pair => Expand(pair.Key, pair.Value));
         _published = new Dictionary<string, string>(_values);
         var settings = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase);
-        foreach ((string name, string value) in _values) settings[name.Replace("/", ConfigurationPath.KeyDelimiter)] = value;
+        foreach ((string name, string? value) in _values.Keys.SelectMany(key => _settings[key])) settings[name] = value;
         publish(settings);
+    }
+
+    private KeyValuePair<string, string?>[] Expand(string key, string value)
+    {
+        if (_published.GetValueOrDefault(key) == value && _settings[key] is [_, ..] unchanged) return unchanged;
+        string section = key.Replace("/", ConfigurationPath.KeyDelimiter);
+        if (!expandsJson || (key.Length > 0 && !value.AsSpan().TrimStart().StartsWith("{"))) return [new(section, value)];
+        if (value.Length == 0) return [];
+        try
+        {
+            using var json = new MemoryStream(Encoding.UTF8.GetBytes(value));
+            return
+            [
+                .. from pair in new ConfigurationBuilder().AddJsonStream(json).Build().AsEnumerable()
+                   where pair.Value is not null
+                   select KeyValuePair.Create(key.Length == 0 ? pair.Key : ConfigurationPath.Combine(section, pair.Key), pair.Value),
+            ];
+        }
+        catch (Exception ex) when (ex is JsonException or FormatException)
+        {
+            string name = (prefix + key).TrimEnd('/');
+            Logger.InvalidJson(name, ex.Message);
+            if (!_settings.ContainsKey(key)) JsonError = $"The key {name} is not valid JSON. {ex.Message}";
+            return _settings.GetValueOrDefault(key, []);
+        }
+    }
+
+    private void Replace(KvEntry[] entries)
+    {
+        _values.Clear();
+        foreach (KvEntry entry in entries) Set(entry.Key, entry);
     }
 
     private void Set(string key, KvEntry? entry)
     {
         // A key with a trailing slash is a folder, as the web UI creates it.
-        if (key.EndsWith('/')) return;
-        if (entry is null) _values.Remove(key[prefix.Length..]);
-        else _values[key[prefix.Length..]] = Encoding.UTF8.GetString(entry.Value.Span);
+        if (key.EndsWith('/') || !(key + "/").StartsWith(prefix, StringComparison.Ordinal)) return;
+        string name = key[Math.Min(key.Length, prefix.Length)..];
+
+        // Editors on Windows start a file with a byte order mark.
+        if (entry is null) _values.Remove(name);
+        else _values[name] = Encoding.UTF8.GetString(entry.Value.Span).TrimStart('\uFEFF');
     }
 }

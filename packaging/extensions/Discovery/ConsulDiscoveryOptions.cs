@@ -12,6 +12,15 @@ public sealed class ConsulDiscoveryOptions
     /// <summary>A filter expression for the instances of every service, such as <c>Service.Meta.stage == "canary"</c>.</summary>
     public string? Filter { get; set; }
 
-    /// <summary>How many services are followed at most, each over its own connection to the agent. The default is 100.</summary>
+    /// <summary>How many services are followed at most. The default is 100.</summary>
     public int MaxServices { get; set; } = 100;
+
+    /// <summary>
+    /// How many services have a connection over which the agent pushes changes. The others are polled every two seconds. The default is 16,
+    /// because all programs of a host share the agent's limit of 200 connections.
+    /// </summary>
+    public int MaxStreams { get; set; } = 16;
+
+    /// <summary>Whether a name with a dot, such as <c>Catalog.API</c>, can be a service. The default is true.</summary>
+    public bool ResolveDottedNames { get; set; } = true;
 }

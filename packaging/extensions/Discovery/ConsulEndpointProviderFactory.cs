@@ -1,10 +1,13 @@
 using System.Diagnostics.CodeAnalysis;
+using Microsoft.Extensions.Options;
 using Microsoft.Extensions.ServiceDiscovery;
 
 namespace Consul.Fast.Extensions;
 
-/// <summary>Decides which addresses name a service: <c>http://web</c>, and <c>http://_grpc.web</c> for its instances with a tag.</summary>
-internal sealed class ConsulEndpointProviderFactory(ServiceWatchCache watches) : IServiceEndpointProviderFactory
+/// <summary>Decides which addresses name a service: <c>http://web</c>, and <c>http://_grpc.web</c> for a listener or a tag.</summary>
+internal sealed class ConsulEndpointProviderFactory(
+    ServiceWatchCache watches, IOptions<ConsulDiscoveryOptions> options, IOptions<ServiceDiscoveryOptions> discovery)
+    : IServiceEndpointProviderFactory
 {
     public bool TryCreateProvider(ServiceEndpointQuery query, [NotNullWhen(true)] out IServiceEndpointProvider? provider)
     {
@@ -12,9 +15,10 @@ internal sealed class ConsulEndpointProviderFactory(ServiceWatchCache watches) :
         string text = query.ToString()!;
         if (!text.Contains("://", StringComparison.Ordinal)) text = $"http://{text}";
         if (!Uri.TryCreate(text, UriKind.Absolute, out Uri? address)) return false;
-        bool isHost = address.HostNameType is UriHostNameType.IPv4 or UriHostNameType.IPv6 || query.ServiceName.Contains('.');
+        bool isHost = address.HostNameType is UriHostNameType.IPv4 or UriHostNameType.IPv6
+            || (query.ServiceName.Contains('.') && !options.Value.ResolveDottedNames);
         if (isHost || address.IsLoopback || !address.IsDefaultPort) return false;
-        provider = new ConsulEndpointProvider(watches, new ServiceQuery(query.ServiceName, query.EndpointName), address);
+        provider = new ConsulEndpointProvider(watches, query, discovery.Value.ApplyAllowedSchemes(query.IncludedSchemes), address);
         return true;
     }
 }

@@ -13,6 +13,10 @@ internal sealed record HealthInstance(HealthNode Node, HealthService Service, In
 
 internal sealed record HealthNode(string Node, string Address);
 
-internal sealed record HealthService([property: JsonPropertyName("ID")] string Id, string? Address, int Port);
+internal sealed record HealthService(
+    [property: JsonPropertyName("ID")] string Id, string? Address, int Port, string[]? Tags, Dictionary<string, string>? Meta,
+    NamedPort[]? Ports);
+
+internal sealed record NamedPort(string Name, int Port);
 
 internal sealed record InstanceCheck(string Status);

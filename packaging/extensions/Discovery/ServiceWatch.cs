@@ -1,32 +1,64 @@
-using System.Net;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Primitives;
 
 namespace Consul.Fast.Extensions;
 
 /// <summary>Follows the instances of a service, and publishes the endpoints of the healthy ones.</summary>
-internal sealed class ServiceWatch(AgentClient agent, ServiceQuery query, ConsulDiscoveryOptions options, ILogger logger)
-    : StreamWatch(agent, CreatePath(query, options), $"the service \"{query.Name}\"", logger)
+internal sealed class ServiceWatch(AgentClient agent, string name, ConsulDiscoveryOptions options, ConnectionBudget budget, ILogger logger)
+    : StreamWatch(agent, CreatePath(name, options), $"the service \"{name}\"", logger)
 {
-    private readonly Dictionary<(string Node, string Id), EndPoint> _healthy = [];
-    private readonly string _name = query.Name;
+    internal static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2), HostPollInterval = TimeSpan.FromSeconds(15);
+
+    private readonly Dictionary<(string Node, string Id), InstanceEndpoints> _healthy = [];
+    private readonly string _name = name;
+    private readonly TimeProvider _time = agent.Time;
     private volatile Result _current = new([]);
+    private volatile bool _hasHadInstances;
+    private int _hasWarned;
 
     public Result Current => _current;
+
+    /// <summary>Whether the name has a dot and has never had an instance, like any host on the internet.</summary>
+    public bool IsProbablyHost => !_hasHadInstances && IsHostName(_name);
+
+    public static bool IsHostName(string name) => name.Contains('.');
+
+    /// <summary>Returns the current result. It is empty if the agent has not responded yet, so that the name falls back to DNS.</summary>
+    /// <exception cref="ConsulAgentException">The agent has rejected the first request.</exception>
+    public async Task<Result> GetResultAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            await WaitForResultAsync(isBrief: true, cancellation).ConfigureAwait(false);
+        }
+        catch (ConsulAgentException ex) when (ex.IsTransient || IsProbablyHost)
+        {
+            if (Interlocked.Exchange(ref _hasWarned, 1) == 0) Logger.ResolvingWithoutAgent(_name, ex.Message);
+        }
+
+        return _current;
+    }
 
     /// <summary>Ends the watch, and makes those who still hold its result resolve the service again.</summary>
     public void Evict()
     {
         Dispose();
+        budget.ReleaseStream(this);
         _current.Invalidate();
     }
 
-    protected override void ApplyResync(byte[] data)
+    protected override async Task<bool> TryPollAsync(ListQuery query, CancellationToken cancellation)
     {
-        HealthInstance[] instances = Parse(data, AgentJson.Default.HealthResync).Instances;
-        _healthy.Clear();
-        foreach (HealthInstance instance in instances) Set(instance.Node.Node, instance.Service.Id, instance);
+        if (!IsProbablyHost && budget.TryTakeStream(this, cancellation)) return false;
+        HandleList(await budget.PollAsync(query, isCached: !IsProbablyHost, cancellation).ConfigureAwait(false));
+        if (IsProbablyHost || !budget.TryTakeStream(this, cancellation))
+            await Task.Delay(IsProbablyHost ? HostPollInterval : PollInterval, _time, cancellation).ConfigureAwait(false);
+        return true;
     }
+
+    protected override void ApplyResync(byte[] data) => Replace(Parse(data, AgentJson.Default.HealthResync).Instances);
+
+    protected override void ApplyList(byte[] data) => Replace(Parse(data, AgentJson.Default.HealthInstanceArray));
 
     protected override void ApplyChange(byte[] data)
     {
@@ -37,50 +69,48 @@ internal sealed class ServiceWatch(AgentClient agent, ServiceQuery query, Consul
     protected override void Publish()
     {
         Result previous = _current;
-        if (HasResult && previous.EndPoints.SetEquals(_healthy.Values)) return;
-        if (_healthy.Count == 0) Logger.NoHealthyInstance(_name);
+        if (HasResult && previous.Instances.SetEquals(_healthy.Values)) return;
+        if (_healthy.Count == 0 && !IsProbablyHost) Logger.NoHealthyInstance(_name);
         _current = new Result([.. _healthy.Values]);
         previous.Invalidate();
     }
 
-    private static string CreatePath(ServiceQuery query, ConsulDiscoveryOptions options)
+    private static string CreatePath(string name, ConsulDiscoveryOptions options)
     {
-        (string Name, string? Value)[] parameters = [("tag", query.Tag), ("dc", options.Datacenter), ("filter", options.Filter)];
+        (string Name, string? Value)[] parameters = [("dc", options.Datacenter), ("filter", options.Filter)];
         string text = string.Join('&', parameters.Where(static parameter => !string.IsNullOrEmpty(parameter.Value))
             .Select(static parameter => $"{parameter.Name}={Uri.EscapeDataString(parameter.Value!)}"));
-        return $"stream/health/service/{AgentClient.Escape(query.Name)}?{text}".TrimEnd('?');
+        return $"health/service/{AgentClient.Escape(name)}?{text}";
     }
 
-    /// <returns>Null for an instance that has no port or no valid host, such as one on a Unix socket.</returns>
-    private static EndPoint? GetEndPoint(HealthInstance instance)
+    private void Replace(HealthInstance[] instances)
     {
-        string host = string.IsNullOrEmpty(instance.Service.Address) ? instance.Node.Address : instance.Service.Address;
-        int port = instance.Service.Port;
-        if (port is <= 0 or > IPEndPoint.MaxPort) return null;
-        if (IPAddress.TryParse(host, out IPAddress? address)) return new IPEndPoint(address, port);
-        return Uri.CheckHostName(host) == UriHostNameType.Unknown ? null : new DnsEndPoint(host, port);
+        _healthy.Clear();
+        foreach (HealthInstance instance in instances) Set(instance.Node.Node, instance.Service.Id, instance);
     }
 
     private void Set(string node, string id, HealthInstance? instance)
     {
+        _hasHadInstances = true;
+
         // Node names ignore case.
         (string, string) key = (node.ToLowerInvariant(), id);
-        if (instance is not null && IsHealthy(instance) && GetEndPoint(instance) is { } endPoint) _healthy[key] = endPoint;
+        if (instance is not null && IsHealthy(instance) && InstanceEndpoints.Create(instance) is { } endpoints) _healthy[key] = endpoints;
         else _healthy.Remove(key);
     }
 
     private bool IsHealthy(HealthInstance instance) =>
         (instance.Checks ?? []).All(check => check.Status == "passing" || (check.Status == "warning" && !options.OnlyPassing));
 
-    /// <summary>A set of endpoints that never changes, and signals when it is replaced.</summary>
+    /// <summary>A set of instances that never changes, and signals when it is replaced.</summary>
 #pragma warning disable CA1001 // The source has no timer, and its token is used for as long as anyone holds the result.
-    internal sealed class Result(HashSet<EndPoint> endPoints) : IChangeToken
+    internal sealed class Result(HashSet<InstanceEndpoints> instances) : IChangeToken
 #pragma warning restore CA1001
     {
         private readonly CancellationTokenSource _replaced = new();
         private volatile bool _hasChanged;
 
-        public IReadOnlySet<EndPoint> EndPoints => endPoints;
+        public IReadOnlySet<InstanceEndpoints> Instances => instances;
 
         /// <summary>
         /// Becomes true only after the callbacks have run. The resolver reads this under a lock that its callback needs, and waits for

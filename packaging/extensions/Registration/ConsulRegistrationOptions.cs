@@ -5,12 +5,15 @@ namespace Consul.Fast.Extensions;
 /// <summary>A service instance and its TTL check. The name of these options is the service's name.</summary>
 public sealed class ConsulRegistrationOptions
 {
-    /// <summary>The instance's ID, which must be unique on its agent. The default is <c>NAME-MACHINE-PORT</c>.</summary>
+    /// <summary>
+    /// The instance's ID, which must be unique on its agent. The default is <c>NAME-MACHINE-PORT</c>, with the address before the port if
+    /// the instance has one other than 127.0.0.1.
+    /// </summary>
     public string? Id { get; set; }
 
     /// <summary>
-    /// The address at which clients reach the instance. The default is the address on which the web server listens, or the node's address
-    /// if the web server listens on all interfaces.
+    /// The address at which clients reach the instance. The default is the address on which the web server listens. If it listens on all
+    /// interfaces, the default is the node's address, or the application's own if the agent's host does not serve the port.
     /// </summary>
     public string? Address { get; set; }
 

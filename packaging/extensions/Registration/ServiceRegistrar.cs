@@ -1,6 +1,5 @@
+using System.Net;
 using System.Text.Json;
-using Microsoft.AspNetCore.Hosting.Server;
-using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -12,8 +11,8 @@ namespace Consul.Fast.Extensions;
 /// before the web server stops.
 /// </summary>
 internal sealed class ServiceRegistrar(
-    string name, ConsulRegistrationOptions options, AgentClient agent, HealthCheckService health, IServer? server, ILogger logger)
-    : IHostedLifecycleService, IDisposable
+    string name, ConsulRegistrationOptions options, AgentClient agent, HealthCheckService health, Func<Listener[]> findListeners,
+    ILogger logger) : IHostedLifecycleService, IDisposable
 {
     /// <summary>How long an unresponsive agent may delay the shutdown.</summary>
     internal static readonly TimeSpan DeregistrationTimeout = TimeSpan.FromSeconds(5);
@@ -32,20 +31,20 @@ internal sealed class ServiceRegistrar(
 
     public Task StartedAsync(CancellationToken cancellationToken)
     {
-        ICollection<string> urls = server?.Features.Get<IServerAddressesFeature>()?.Addresses ?? [];
-        ServiceDefinition service = _service = ServiceDefinition.Create(name, options, urls);
-        _loop = Task.Run(() => RunAsync(service), CancellationToken.None);
+        Listener[] listeners = ServiceDefinition.SelectListeners(options, findListeners());
+        _loop = Task.Run(() => RunAsync(listeners), CancellationToken.None);
         return Task.CompletedTask;
     }
 
     public async Task StoppingAsync(CancellationToken cancellationToken)
     {
-        if (Interlocked.Exchange(ref _service, null) is not { } service) return;
+        if (_stopping.IsCancellationRequested) return;
         using var timeout = new CancellationTokenSource(DeregistrationTimeout, agent.Time);
         using CancellationTokenRegistration onTimeout = timeout.Token.Register(_aborted.Cancel);
         using CancellationTokenRegistration onCancellation = cancellationToken.Register(_aborted.Cancel);
         await _stopping.CancelAsync().ConfigureAwait(false);
         await _loop.ConfigureAwait(false);
+        if (Interlocked.Exchange(ref _service, null) is not { } service) return;
         try
         {
             await PutAsync($"agent/service/deregister/{AgentClient.Escape(service.Id)}", [], token: null).ConfigureAwait(false);
@@ -67,7 +66,7 @@ internal sealed class ServiceRegistrar(
         _aborted.Cancel();
     }
 
-    private async Task RunAsync(ServiceDefinition service)
+    private async Task RunAsync(Listener[] listeners)
     {
         (bool isRegistered, string? registeredToken, string? lastCause, int failures) = (false, null, null, 0);
         while (!_stopping.IsCancellationRequested)
@@ -75,6 +74,7 @@ internal sealed class ServiceRegistrar(
             TimeSpan delay = options.CheckInterval;
             try
             {
+                ServiceDefinition service = _service ??= await DefineAsync(listeners).ConfigureAwait(false);
                 CheckUpdate update = await CheckHealthAsync(service.Id).ConfigureAwait(false);
                 string? token = agent.GetSettings().ReadToken();
                 // The agent syncs an instance to the catalog with the token of its registration, so a new token must register again.
@@ -94,7 +94,7 @@ internal sealed class ServiceRegistrar(
             catch (Exception ex)
             {
                 if (_stopping.IsCancellationRequested) return;
-                if (ex.Message != lastCause) logger.RegistrationFailed(service.Id, ex.Message);
+                if (ex.Message != lastCause) logger.RegistrationFailed(_service?.Id ?? name, ex.Message);
                 // The agent may have lost the instance, whatever the error says.
                 (isRegistered, lastCause) = (false, ex.Message);
                 delay = TimeSpan.FromTicks(Math.Min(Backoff.GetDelay(++failures).Ticks, delay.Ticks));
@@ -102,6 +102,36 @@ internal sealed class ServiceRegistrar(
 
             await Task.Delay(delay, agent.Time, _stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
+    }
+
+    /// <summary>In a container, nothing listens at the node's address, unless the host publishes the port.</summary>
+    private async Task<ServiceDefinition> DefineAsync(Listener[] listeners)
+    {
+        CancellationToken stop = _stopping.Token;
+        AgentSettings settings = agent.GetSettings();
+        var service = ServiceDefinition.Create(name, options, listeners);
+        bool isLoopback = IPAddress.TryParse(service.Address, out IPAddress? bound) && IPAddress.IsLoopback(bound);
+        if (isLoopback && Array.Find(listeners, static each => each.Scheme == Uri.UriSchemeHttps) is { } https
+            && await Reachability.HasLocalhostCertificateAsync(new(bound!, https.Port), name, stop).ConfigureAwait(false))
+        {
+            service.Meta[InstanceEndpoints.CertificateKey] = InstanceEndpoints.Localhost;
+        }
+
+        if (options.Address is not null || service.Port == 0 || (bound is not null && !isLoopback)) return service;
+        if (await Reachability.FindRouteAsync(settings, stop).ConfigureAwait(false) is var (local, remote))
+        {
+            // A configured port that is not a listener's is mapped on the host.
+            bool mayMove = bound is null && listeners.Length > 0;
+            if (mayMove && !await Reachability.IsOpenAsync(new(remote, service.Port), stop).ConfigureAwait(false))
+                service = ServiceDefinition.Create(name, options, listeners, local);
+        }
+        else if (settings.SocketPath is null || Environment.GetEnvironmentVariable("DOTNET_RUNNING_IN_CONTAINER") != "true")
+        {
+            return service;
+        }
+
+        logger.AddressIsUncertain(service.Id, $"{service.Address ?? "the node's address"} and port {service.Port}");
+        return service;
     }
 
     private async Task<CheckUpdate> CheckHealthAsync(string id)

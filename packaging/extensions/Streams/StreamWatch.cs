@@ -7,22 +7,38 @@ namespace Consul.Fast.Extensions;
 
 /// <summary>
 /// Follows one event stream until it is disposed, and resumes it after every failure. The derived class holds the result, which a
-/// failure never changes. Positions are opaque and never compared, so an index that a restore moves backwards needs no handling.
+/// failure never changes. Positions are opaque and never compared, so an index that a restore moves backwards needs no handling. With
+/// Consul, which has no event streams, it sends blocking queries.
 /// </summary>
+/// <param name="path">The path and query of the list, which the stream has after <c>stream/</c>.</param>
 /// <param name="subject">What the stream follows, for messages.</param>
 internal abstract class StreamWatch(AgentClient agent, string path, string subject, ILogger logger) : IDisposable
 {
+    /// <summary>The start of an agent's error if its server has no event streams.</summary>
+    private const string ServerLacksStreams = "Change streams are not supported by a server";
+
     /// <summary>The agent sends a comment every 15 seconds, so a connection that is silent for this long is dead.</summary>
     internal static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(45);
 
     /// <summary>Limits how often a busy stream reads the token file.</summary>
     private static readonly TimeSpan s_tokenCheckInterval = TimeSpan.FromSeconds(10);
 
+    /// <summary>How long a caller that can do without a result waits for an agent that neither responds nor fails.</summary>
+    internal static readonly TimeSpan BriefWait = TimeSpan.FromSeconds(3);
+
+    /// <summary>How long blocking queries continue before a stream is tried again, because the servers may have been migrated.</summary>
+    internal static readonly TimeSpan StreamRetryInterval = TimeSpan.FromMinutes(5);
+
+    /// <summary>Bounds the rate of blocking queries, each of which transfers the whole list.</summary>
+    private static readonly TimeSpan s_queryInterval = TimeSpan.FromMilliseconds(100);
+
     private readonly CancellationTokenSource _disposal = new();
 
     /// <summary>Completes with the first result, or with an error that waiting would not fix.</summary>
     private readonly TaskCompletionSource _settled = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    /// <summary>Completes with the first result, or with any error.</summary>
+    private readonly TaskCompletionSource _attempted = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly long _createdAt = agent.Time.GetTimestamp();
     private volatile ILogger _logger = logger;
     private volatile ConsulAgentException? _error;
@@ -30,6 +46,7 @@ internal abstract class StreamWatch(AgentClient agent, string path, string subje
     private string? _lastEventId;
     private string? _lastToken;
     private int _failures;
+    private bool _lacksStreams;
 
     protected bool HasResult => _hasResult;
 
@@ -46,24 +63,29 @@ internal abstract class StreamWatch(AgentClient agent, string path, string subje
     }
 
     /// <summary>Waits for the first result, but no longer than the agent's timeout from the creation of the watch.</summary>
+    /// <param name="isBrief">Whether to give up at the first error, or after <see cref="BriefWait"/>.</param>
+    /// <param name="cancellation">Ends the wait.</param>
     /// <exception cref="ConsulAgentException">There is no result yet.</exception>
-    public async Task WaitForResultAsync(CancellationToken cancellation)
+    public async Task WaitForResultAsync(bool isBrief, CancellationToken cancellation)
     {
         if (_hasResult) return;
         AgentSettings settings = agent.GetSettings();
-        TimeSpan remaining = settings.Timeout - agent.Time.GetElapsedTime(_createdAt);
+        TimeSpan limit = isBrief && BriefWait < settings.Timeout ? BriefWait : settings.Timeout;
+        TimeSpan remaining = limit - agent.Time.GetElapsedTime(_createdAt);
+        Task done = isBrief ? _attempted.Task : _settled.Task;
         if (remaining > TimeSpan.Zero)
-            await _settled.Task.WaitAsync(remaining, agent.Time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await done.WaitAsync(remaining, agent.Time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellation.ThrowIfCancellationRequested();
         ConsulAgentException? error = _error;
         if (_hasResult) return;
-        string cause = error?.Message ?? $"The agent at {settings} sent no result within {settings.Timeout.TotalSeconds:0.#} s.";
+        string cause = error?.Message ?? $"The agent at {settings} sent no result within {limit.TotalSeconds:0.#} s.";
         throw new ConsulAgentException($"Cannot read {subject}. {cause}", error?.StatusCode, error);
     }
 
     public void Dispose()
     {
         _disposal.Cancel();
+        _attempted.TrySetResult();
         _settled.TrySetResult();
     }
 
@@ -72,6 +94,22 @@ internal abstract class StreamWatch(AgentClient agent, string path, string subje
 
     /// <summary>Replaces the state with the data of a <c>resync</c> event.</summary>
     protected abstract void ApplyResync(byte[] data);
+
+    /// <summary>Replaces the state with the response to an ordinary read.</summary>
+    protected abstract void ApplyList(byte[] data);
+
+    /// <summary>Reads the list once and waits for the next poll, unless the watch may hold a connection.</summary>
+    /// <returns>False if the watch may hold a connection.</returns>
+    protected virtual Task<bool> TryPollAsync(ListQuery query, CancellationToken cancellation) => Task.FromResult(false);
+
+    /// <summary>Publishes the response to an ordinary read.</summary>
+    protected void HandleList(byte[] data)
+    {
+        ApplyList(data);
+        _lastEventId = null;
+        PublishResult();
+        ReportSuccess();
+    }
 
     /// <summary>Applies the data of a <c>change</c> event, which is one commit.</summary>
     protected abstract void ApplyChange(byte[] data);
@@ -85,7 +123,8 @@ internal abstract class StreamWatch(AgentClient agent, string path, string subje
         {
             try
             {
-                await FollowAsync().ConfigureAwait(false);
+                if (await TryPollAsync(new ListQuery(agent, path), _disposal.Token).ConfigureAwait(false)) continue;
+                if (!await TryFollowAsync().ConfigureAwait(false)) await QueryAsync().ConfigureAwait(false);
             }
             catch (Exception ex)
             {
@@ -97,19 +136,48 @@ internal abstract class StreamWatch(AgentClient agent, string path, string subje
         }
     }
 
+    private async Task QueryAsync()
+    {
+        if (!_lacksStreams) _logger.UsingBlockingQueries(subject);
+        _lacksStreams = true;
+        var query = new ListQuery(agent, path);
+        for (long start = agent.Time.GetTimestamp(); agent.Time.GetElapsedTime(start) < StreamRetryInterval;)
+        {
+            Task interval = Task.Delay(s_queryInterval, agent.Time, _disposal.Token);
+            HandleList(await query.WaitAsync(_disposal.Token).ConfigureAwait(false));
+            await interval.ConfigureAwait(false);
+        }
+    }
+
+    /// <returns>False if the agent or its server has no event streams.</returns>
+    private async Task<bool> TryFollowAsync()
+    {
+        try
+        {
+            await FollowAsync().ConfigureAwait(false);
+            return true;
+        }
+        catch (ConsulAgentException ex) when (
+            ex.StatusCode == HttpStatusCode.NotFound || ex.Message.Contains(ServerLacksStreams, StringComparison.Ordinal))
+        {
+            return false;
+        }
+    }
+
     /// <summary>Reads one response. Returns if the token has changed, and throws if the response ends.</summary>
     private async Task FollowAsync()
     {
         string? token = agent.GetSettings().ReadToken();
         // A new token may read other keys or nodes, so it starts with a resync.
         if (token != _lastToken) (_lastToken, _lastEventId) = (token, null);
-        var request = new AgentRequest(HttpMethod.Get, path)
+        var request = new AgentRequest(HttpMethod.Get, $"stream/{path}".TrimEnd('?'))
         {
             Token = token,
             LastEventId = _lastEventId,
             Completion = HttpCompletionOption.ResponseHeadersRead,
         };
         using HttpResponseMessage response = await agent.SendAsync(request, _disposal.Token).ConfigureAwait(false);
+        _lacksStreams = false;
         if (response.Content.Headers.ContentType?.MediaType != "text/event-stream")
             throw new ConsulAgentException("The response is not an event stream; check the agent's address.", response.StatusCode);
 
@@ -155,6 +223,11 @@ internal abstract class StreamWatch(AgentClient agent, string path, string subje
                 break;
         }
 
+        ReportSuccess();
+    }
+
+    private void ReportSuccess()
+    {
         if (_error is not null) _logger.StreamRecovered(subject);
         (_error, _failures) = (null, 0);
     }
@@ -171,6 +244,7 @@ internal abstract class StreamWatch(AgentClient agent, string path, string subje
         }
 
         _hasResult = true;
+        _attempted.TrySetResult();
         _settled.TrySetResult();
     }
 
@@ -191,8 +265,6 @@ internal abstract class StreamWatch(AgentClient agent, string path, string subje
     {
         ConsulAgentException error = exception switch
         {
-            ConsulAgentException { StatusCode: HttpStatusCode.NotFound } missing =>
-                new($"The agent has no event streams; it must run Consul.Fast. {missing.Message}", missing.StatusCode),
             ConsulAgentException known => known,
             OperationCanceledException => new($"The agent sent nothing for {IdleTimeout.TotalSeconds} s."),
             JsonException => new($"The agent sent an invalid event: {exception.Message}", innerException: exception),
@@ -201,6 +273,7 @@ internal abstract class StreamWatch(AgentClient agent, string path, string subje
         // An outage logs each cause once, and not each retry.
         if (error.Message != _error?.Message) _logger.StreamFailed(subject, error.Message);
         _error = error;
+        _attempted.TrySetResult();
         if (error.IsTransient) return;
         // The agent may have rejected the position.
         _lastEventId = null;

@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Consul.Fast.Testing;
 using Consul.Fast.Tests.Harness;
 
@@ -75,6 +76,32 @@ public sealed class TestAgentTests
         Assert.Null(agent.Token);
         using Api api = Connect(agent);
         (await api.Put("/v1/acl/bootstrap")).Expect(200);
+    }
+
+    [Theory]
+    [InlineData("""node_meta { master = "true" node_name = "meta" http = "1" }""")]
+    [InlineData("node_meta { note = <<END\nmaster = \"x\" }\nEND\n}")]
+    [InlineData("""services = [{ name = "web", meta { master = "true", node_name = "meta" } }]""")]
+    public async Task Keys_of_other_blocks_are_no_settings(string config)
+    {
+        await using TestAgent agent = await TestAgent.StartAsync(Options with { Config = config + "\nports { dns = -1 }" });
+
+        Assert.Equal((null, 0), (agent.Token, agent.DnsEndPoint.Port));
+        Assert.StartsWith("test-", agent.NodeName, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Each_agent_with_peering_has_its_own_port_for_peers()
+    {
+        TestAgentOptions options = Options with { Config = "api_version = \"1.21\"" };
+        await using TestAgent first = await TestAgent.StartAsync(options), second = await TestAgent.StartAsync(options);
+
+        Assert.Distinct([8503, first.GrpcTlsEndPoint.Port, second.GrpcTlsEndPoint.Port]);
+        foreach (TestAgent agent in new[] { first, second })
+        {
+            using var client = new TcpClient();
+            await client.ConnectAsync(agent.GrpcTlsEndPoint);
+        }
     }
 
     [Fact]

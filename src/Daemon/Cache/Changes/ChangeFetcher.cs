@@ -6,6 +6,7 @@ namespace Consul.Fast.Daemon.Cache.Changes;
 /// <summary>Requests the next part of a change stream from the servers.</summary>
 internal static class ChangeFetcher
 {
+    /// <summary><c>Consul.Fast.Extensions</c> recognizes the start of this text, and then sends blocking queries.</summary>
     public const string NotSupported = "Change streams are not supported by a server that runs Consul or an earlier release; upgrade it";
 
     /// <summary>Returns whether a retry may succeed without an operator's intervention.</summary>
