@@ -140,7 +140,8 @@ def measure_catalog(options, program):
     def describe_cost(change):
         median_cpu(change, WARM_UP, cluster.servers, [agent])
         settle([*cluster.servers, agent], interval=1, timeout=30)
-        return "; ".join(f"{cost:.1f} ms" for cost in median_cpu(change, MEASURED, cluster.servers, [agent]))
+        costs = median_cpu(change, MEASURED, cluster.servers, [agent])
+        return {name: f"{cost:.1f} ms" for name, cost in zip(("server", "client agent"), costs)}
 
     with SecuredCluster(program, options.level) as cluster:
         cluster.start(size=1)
@@ -155,5 +156,5 @@ def measure_catalog(options, program):
 
 
 def catalog(options, programs):
-    title = f"{thousands(options.instances)} instances: CPU time of the server; the client agent"
+    title = f"{thousands(options.instances)} instances: CPU time"
     return columns(title, programs, lambda program: measure_catalog(options, program))

@@ -1,6 +1,6 @@
 """Simulated dataplanes on three servers. Each has its own service, token, certificate and TLS connection, and the upstreams of xds.py."""
 import itertools, pathlib, statistics, time
-from .fleet import LoadProcess, connections_allowed
+from .fleet import LoadProcess, connections_allowed, describe_delays
 from .pages import columns, thousands
 from .secured import HTTPS_PORT, SecuredCluster, concurrently
 from .servers import cores_used, settle, total_cpu, until
@@ -92,12 +92,12 @@ class MeshCluster(SecuredCluster):
         with WriteProbe(self.current_leader(), self.management_token) as probe:
             meanwhile()
             delays = probe.stop()
-        cells = [f"{1000 * seconds:.1f} ms" for seconds in (delays.median_seconds, delays.p99_seconds, delays.longest_seconds)]
-        return "; ".join([*cells, str(delays.failures)])
+        return {"p99": f"{1000 * delays.p99_seconds:.1f} ms", "slowest": f"{1000 * delays.longest_seconds:.1f} ms",
+                "failed": str(delays.failures)}
 
 
 def measure_start(options, cluster, count):
-    yield "writes without dataplanes: median; p99; slowest; failed", cluster.time_writes(lambda: time.sleep(options.idle))
+    yield "writes without dataplanes", cluster.time_writes(lambda: time.sleep(options.idle))
     yield "writes while the CA signs at its limit", cluster.time_writes(lambda: cluster.issue_certificates(options.idle))
     idle_before, megabytes_before = cluster.idle_cpu(options.idle), cluster.mean_megabytes()
     begin = time.monotonic()
@@ -105,11 +105,11 @@ def measure_start(options, cluster, count):
     yield "all have logged in and have their bootstrap parameters", f"{time.monotonic() - begin:.1f} s"
 
     begin = time.monotonic()
-    yield "writes while all proxies start and get their certificates", cluster.time_writes(cluster.dataplanes.start_proxies)
+    yield "writes while all proxies start", cluster.time_writes(cluster.dataplanes.start_proxies)
     yield "all proxies are configured", f"{time.monotonic() - begin:.1f} s"
-    yield "a server's idle CPU, of one core: before; with the streams", f"{idle_before}; {cluster.idle_cpu(options.idle)}"
+    yield "a server's idle CPU, of one core", {"before": idle_before, "with the streams": cluster.idle_cpu(options.idle)}
     megabytes = cluster.mean_megabytes()
-    yield "a server's anonymous memory: before; with the streams", f"{thousands(megabytes_before)} MB; {thousands(megabytes)} MB"
+    yield "a server's anonymous memory", {"before": f"{thousands(megabytes_before)} MB", "with the streams": f"{thousands(megabytes)} MB"}
     kilobytes = 1000 * (megabytes - megabytes_before) * len(cluster.servers) / count
     yield "the difference per stream, with its connection and token", f"{thousands(kilobytes)} KB"
 
@@ -127,13 +127,12 @@ def measure(options, program, count):
         cpu_before = [total_cpu(group) for group in processes]
         delays = [cluster.change() for _ in range(CHANGES)]
         cpu = [(total_cpu(group) - before) / CHANGES for group, before in zip(processes, cpu_before)]
-        yield "an endpoint change has reached all: median; slowest of five", f"{statistics.median(delays):.2f} s; {max(delays):.2f} s"
-        yield "CPU time per change: the servers; the load generator", f"{cpu[0]:.2f} s; {cpu[1]:.2f} s"
+        yield "an endpoint change has reached all", describe_delays(delays)
+        yield "CPU time per change", {"servers": f"{cpu[0]:.2f} s", "load generator": f"{cpu[1]:.2f} s"}
 
-        loaded_term = cluster.term()
         cluster.kill_follower()
         yield "a follower is killed: the next change has reached all", f"{cluster.change():.1f} s"
-        yield "elections: before that loss; after it", f"{loaded_term - first_term}; {cluster.term() - loaded_term}"
+        yield "elections", str(cluster.term() - first_term)
         cluster.dataplanes.stop()
         yield "server switches, including failed attempts", thousands(int(cluster.dataplanes.read()))
         yield "a remaining server's idle CPU after all have logged out", cluster.idle_cpu(options.idle)

@@ -87,6 +87,10 @@ def connections_allowed():
     return min(resource.getrlimit(resource.RLIMIT_NOFILE)[0], last - first) - RESERVED_FILES
 
 
+def describe_delays(delays):
+    return {"median": f"{statistics.median(delays):.2f} s", "slowest of five": f"{max(delays):.2f} s"}
+
+
 def measure_fan_out(options, program, count):
     with Fleet(program, options.level, options.raft_multiplier) as fleet:
         fleet.start(SERVERS)
@@ -95,19 +99,18 @@ def measure_fan_out(options, program, count):
         first_term, begin = fleet.term(), time.monotonic()
         fleet.connect(servers, tokens)
         yield "all have connected, registered, created a session and started their queries", f"{time.monotonic() - begin:.1f} s"
-        loaded_term = fleet.term()
         settle(servers, interval=1, timeout=10)
         yield "the leader's CPU while nothing changes", f"{100 * cores_used([leader], options.idle):.1f} % of a core"
 
         cpu_before = total_cpu(servers), total_cpu(fleet.groups)
         delays = [fleet.change() for _ in range(CHANGES)]
         cpu = [(total_cpu(processes) - before) / CHANGES for processes, before in zip((servers, fleet.groups), cpu_before)]
-        yield "a change has reached all: median; slowest of five", f"{statistics.median(delays):.2f} s; {max(delays):.2f} s"
-        yield "CPU time per change: the servers; the load generators", f"{cpu[0]:.2f} s; {cpu[1]:.2f} s"
-        yield "the leader's memory; its peak", f"{thousands(leader.megabytes())} MB; {thousands(leader.megabytes('VmHWM'))} MB"
+        yield "a change has reached all", describe_delays(delays)
+        yield "CPU time per change", {"servers": f"{cpu[0]:.2f} s", "load generators": f"{cpu[1]:.2f} s"}
+        yield "the leader's peak memory", f"{thousands(leader.megabytes('VmHWM'))} MB"
         yield "the larger follower's memory", f"{thousands(max(server.megabytes() for server in followers))} MB"
         yield "sessions or registrations lost", str(fleet.count_losses())
-        yield "elections: while the clients register; afterwards", f"{loaded_term - first_term}; {fleet.term() - loaded_term}"
+        yield "elections", str(fleet.term() - first_term)
 
 
 def fan_out(options, programs, count):

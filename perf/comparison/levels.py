@@ -8,6 +8,7 @@ from .workloads import PRODUCTION
 WRITES = [PRODUCTION["Writes and heartbeats"][name] for name in ("put", "put-https", "txn-10", "register")]
 # None is the highest level.
 LEVELS = [0, 2, None]
+FIGURES = [("CPU time", "µs"), ("allocation", "KB")]
 
 
 def measure(workload, datacenter, seconds):
@@ -20,14 +21,10 @@ def measure(workload, datacenter, seconds):
     return 1e6 * result.cpu_seconds / result.requests, (datacenter.allocated(datacenter.agents) - before) / result.all_requests / 1000
 
 
-def describe(rounds, index):
-    """Returns the cell for one level. Its factors are the medians of the ratios within each round."""
-    cells = []
-    for figure, unit in enumerate(("µs", "KB")):
-        value = statistics.median(results[index][figure] for results in rounds)
-        factor = statistics.median(results[index][figure] / results[0][figure] for results in rounds)
-        cells.append(f"{value:.1f} {unit}" + (f" ({factor:.2f} times)" if index else ""))
-    return "; ".join(cells)
+def describe(rounds, figure, unit):
+    """Returns the figure at level 0, and for each other level the median of its ratios within each round."""
+    factors = [statistics.median(results[index][figure] / results[0][figure] for results in rounds) for index in range(1, len(LEVELS))]
+    return [f"{statistics.median(results[0][figure] for results in rounds):.1f} {unit}", *(f"{factor:.2f} times" for factor in factors)]
 
 
 def section(options, programs):
@@ -36,7 +33,8 @@ def section(options, programs):
         for datacenter in datacenters:
             datacenter.start()
             datacenter.fill()
-        yield ["CPU time; allocation per write", *(f"level {datacenter.level}" for datacenter in datacenters)]
+        yield ["per write", *(f"level {datacenter.level}" for datacenter in datacenters)]
         for workload in WRITES:
             rounds = [[measure(workload, datacenter, options.seconds) for datacenter in datacenters] for _ in range(options.rounds)]
-            yield [workload.description, *(describe(rounds, index) for index in range(len(LEVELS)))]
+            for figure, (name, unit) in enumerate(FIGURES):
+                yield [f"{workload.description}: {name}", *describe(rounds, figure, unit)]

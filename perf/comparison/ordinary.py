@@ -88,10 +88,8 @@ def _compare(label: str, values: Sequence[float], show: Callable[[float], str]) 
     return [label, *map(show, values), *(f"{consul / values[0]:.1f}" for consul in values[1:])]
 
 
-def _show_latency(outcome: Outcome) -> str:
-    percentiles = [outcome.percentile(50), outcome.percentile(99)]
-    return "; ".join("saturated" if seconds is None else f"{thousands(seconds * 1e3)} ms" if seconds > 0.1 else f"{seconds * 1e3:.1f} ms"
-                     for seconds in percentiles)
+def _show_latency(seconds: float | None) -> str:
+    return "saturated" if seconds is None else f"{thousands(seconds * 1e3)} ms" if seconds > 0.1 else f"{seconds * 1e3:.1f} ms"
 
 
 def _mixed_rows(products: Sequence[Product], options: argparse.Namespace) -> Iterator[list[str]]:
@@ -100,7 +98,8 @@ def _mixed_rows(products: Sequence[Product], options: argparse.Namespace) -> Ite
         usages = _take_turns(products, flows, options)
         rate = thousands(sum(flow.per_second for flow in flows))
         yield _compare(f"{rate} mixed requests a second: cores", [usage.cores for usage in usages], "{:.2f}".format)
-        yield ["their latency: median; p99", *(_show_latency(usage.outcome) for usage in usages)]
+        for name, percent in (("median", 50), ("p99", 99)):
+            yield [f"their latency: {name}", *(_show_latency(usage.outcome.percentile(percent)) for usage in usages)]
     memory = [sum(agent.megabytes() for agent in product.agents) for product in products]
     yield _compare("resident memory afterwards", memory, "{:.0f} MB".format)
 

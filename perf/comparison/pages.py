@@ -6,7 +6,7 @@ PAGES = [ROOT / "README.md", ROOT / "docs/reference/performance.md", ROOT / "doc
 
 
 def thousands(number):
-    return f"{number:,.0f}".replace(",", " ")
+    return f"{number:,.0f}"
 
 
 def table(rows):
@@ -23,12 +23,15 @@ def table(rows):
 
 
 def columns(title, programs, measure):
-    """Yields the rows of a table with a column for each program. `measure` yields a program's cells, each with the label of its row."""
+    """Yields the rows of a table with a column for each program. `measure` yields a program's cells, each with the label of its row.
+    In place of a cell, a dictionary adds a row for each of its entries."""
     names, rows = ["Consul.Fast", "Consul"][:len(programs)], {}
     for name, program in zip(names, programs):
-        for label, cell in measure(program):
-            print(f"{name}: {label}: {cell}", file=sys.stderr, flush=True)
-            rows.setdefault(label, [label]).append(cell)
+        for subject, cells in measure(program):
+            for part, cell in cells.items() if isinstance(cells, dict) else [("", cells)]:
+                label = f"{subject}: {part}" if part else subject
+                print(f"{name}: {label}: {cell}", file=sys.stderr, flush=True)
+                rows.setdefault(label, [label]).append(cell)
     yield [title, *names]
     yield from rows.values()
 

@@ -65,7 +65,7 @@ def count_writes(importer, servers, action):
     action()
     settle(servers, interval=1, timeout=30)
     last_index, after = importer.read_log(leader)
-    return f"{last_index - first_index}; {len(after - before)}"
+    return {"Raft entries": str(last_index - first_index), "instances in them": str(len(after - before))}
 
 
 def resolves(agent, name):
@@ -111,12 +111,13 @@ def measure(options, program):
         for cluster in clusters:
             until("the imports", lambda: cluster.count_imports() == options.exports * INSTANCES, pause=0.25)
         yield "first synchronization, in both directions", f"{time.monotonic() - begin:.1f} s"
-        yield "CPU time of the six servers; elections", f"{total_cpu(servers) - cpu:.1f} s; {east.term() + west.term() - terms}"
+        yield "CPU time of the six servers", f"{total_cpu(servers) - cpu:.1f} s"
+        yield "elections", str(east.term() + west.term() - terms)
 
         settle(servers, interval=0.5, timeout=30)
         delays = list(time_failures(east, west))
-        yield f"a check fails, until the importer's DNS omits it: median; slowest of {FAILURES}", (
-            f"{statistics.median(delays):.0f} ms; {max(delays):.0f} ms")
+        yield "a check fails, until the importer's DNS omits it", {
+            "median": f"{statistics.median(delays):.0f} ms", f"slowest of {FAILURES}": f"{max(delays):.0f} ms"}
 
         def until_imported(port):
             until("the large service", lambda: sum(row["Service"]["Port"] for row in west.read(
@@ -132,8 +133,8 @@ def measure(options, program):
 
         east.register([instance("large", number, number % NODES) for number in range(LARGE_INSTANCES)])
         until_imported(80)
-        yield f"one instance of {thousands(LARGE_INSTANCES)} changes: Raft entries; instances in them", count_writes(west, servers, change)
-        yield "a reconnect with nothing changed: Raft entries; instances in them", count_writes(west, servers, reconnect)
+        yield f"one instance of {thousands(LARGE_INSTANCES)} changes", count_writes(west, servers, change)
+        yield "a reconnect with nothing changed", count_writes(west, servers, reconnect)
 
 
 def section(options, programs):

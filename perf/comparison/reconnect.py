@@ -142,19 +142,16 @@ def measure(options, program, count):
         until("the key", lambda: cluster.write(f"/v1/kv/{KEY}", VALUE))
         storms = [run_storm(cluster, tokens) for _ in range(STORMS)]
 
-    def each(describe):
-        return "; ".join(map(describe, storms))
-
-    yield "elections", each(lambda storm: str(storm.elections))
-    yield "the most CPU time of the leader that a write waited behind", each(lambda storm: milliseconds(storm.writes.most_cpu_seconds))
-    yield "the slowest write", each(lambda storm: milliseconds(storm.writes.longest_seconds))
-    yield "failed writes", each(lambda storm: str(storm.writes.failures))
-    yield "all agents have read a key", each(lambda storm: f"{storm.seconds:.1f} s")
-    yield "the leader's CPU time until then", each(lambda storm: f"{storm.cpu_seconds:.1f} s")
-    yield "connection attempts that failed", each(lambda storm: thousands(storm.failed_attempts))
+    yield "elections", str(max(storm.elections for storm in storms))
+    yield "the most CPU time of the leader that a write waited behind", milliseconds(max(storm.writes.most_cpu_seconds for storm in storms))
+    yield "the slowest write", milliseconds(max(storm.writes.longest_seconds for storm in storms))
+    yield "failed writes", str(max(storm.writes.failures for storm in storms))
+    yield "all agents have read a key", f"{max(storm.seconds for storm in storms):.1f} s"
+    yield "the leader's CPU time until then", f"{max(storm.cpu_seconds for storm in storms):.1f} s"
+    yield "connection attempts that failed", thousands(max(storm.failed_attempts for storm in storms))
 
 
 def section(options, programs):
     count = min(options.reconnecting, connections_allowed())
-    title = f"{thousands(count)} agents reconnect together, in each of {STORMS} storms"
+    title = f"{thousands(count)} agents reconnect together, the worst of {STORMS} storms"
     return columns(title, programs, lambda program: measure(options, program, count))

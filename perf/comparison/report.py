@@ -9,12 +9,12 @@ RESULTS = ROOT / "perf/results/sweep.json"
 CHART = ROOT / "docs/images/performance.svg"
 CHART_TEXT = "CPU time per request: how many times cheaper than Consul each workload is"
 TITLES = {"production": "production", "http2": "HTTP/2 over TLS", "varied": "varied and changing"}
-# The README's rows: the description, the production workload, and its counterpart in the varied set.
+# The README's rows: the description and the production workload.
 HEADLINE = [
-    ("read a key", "key", "varied-key"),
-    ("write a key", "put", "varied-put"),
-    ("health of a service with 100 instances", "health-100", "varied-health-100"),
-    ("DNS lookup of that service", "dns-100", "varied-dns-100"),
+    ("read a key", "key"),
+    ("write a key", "put"),
+    ("health of a service with 100 instances", "health-100"),
+    ("DNS lookup of that service", "dns-100"),
 ]
 
 
@@ -84,22 +84,12 @@ def losses(results):
 
 
 def headline_rows(results):
-    yield ["Workload", "Consul.Fast", describe_consul(results["conditions"]), "times cheaper", "with varied, changing data"]
-    for description, production, varied in HEADLINE:
-        if (result := results["workloads"].get(production)) and (counterpart := results["workloads"].get(varied)):
-            yield [description, duration(result["ours"]), duration(result["consul"]),
-                   f"{result['ratio']:.1f}", f"{counterpart['ratio']:.1f}"]
-    for description, result in losses(results):
+    yield ["CPU time per request, at saturation", "Consul.Fast", describe_consul(results["conditions"]), "times cheaper"]
+    selected = [(description, result) for description, name in HEADLINE if (result := results["workloads"].get(name))]
+    for description, result in [*selected, *losses(results)]:
         yield [description, duration(result["ours"]), duration(result["consul"]), f"{result['ratio']:.1f}"]
-    medians = [ratios(results, SETS[name].values()) for name in ("production", "varied")]
-    if all(medians):
-        yield [f"median of {len(medians[0])} workloads ({len(medians[1])} varied)", "", "",
-               *(f"{statistics.median(values):.1f}" for values in medians)]
-
-
-def headline(results):
-    return ["CPU time per request, summed over a client agent and three servers, with TLS, gossip encryption and ACLs:", "",
-            *table(headline_rows(results)), "", describe_method(results["conditions"]), "", f"![{CHART_TEXT}]({CHART.relative_to(ROOT)})"]
+    if values := ratios(results, SETS["production"].values()):
+        yield [f"median of {len(values)} workloads", "", "", f"{statistics.median(values):.1f}"]
 
 
 def blocks(results):
@@ -110,8 +100,8 @@ def blocks(results):
         found["resident"] = list(table([["Resident memory after these workloads", "Consul.Fast", "Consul"], *rows]))
     if any(results["workloads"].values()):
         found["summary"] = summary(results)
-    if len(list(headline_rows(results))) > 1:
-        found["headline"] = headline(results)
+    if len(rows := list(headline_rows(results))) > 1:
+        found["headline"] = list(table(rows))
     return found
 
 

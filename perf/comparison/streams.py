@@ -151,7 +151,7 @@ def measure(name, server, count, changes, create, put):
         before = server.cpu()
         size = sum(change() for _ in range(changes))
         events = count * changes
-        return [name, thousands(count), f"{(server.cpu() - before) * 1e6 / events:,.1f} µs".replace(",", " "), thousands(size / events)]
+        return [name, thousands(count), f"{(server.cpu() - before) * 1e6 / events:,.1f} µs", thousands(size / events)]
 
 
 def encode(data):

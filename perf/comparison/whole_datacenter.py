@@ -19,7 +19,7 @@ JOINS = 40
 # Longer than the leader's full reconciliation takes to come around.
 TIMEOUT = 100
 
-Row = tuple[str, str]
+Row = tuple[str, str | dict[str, str]]
 
 
 def seconds_until(condition: Callable[[], bool], interval: float = 0.1) -> float | None:
@@ -60,7 +60,8 @@ class WholeDatacenter(SecuredCluster):
         self.leader = self.current_leader()
         yield "elections, apart from the leader's own restart", str(elections)
         yield "real agents that were declared failed", str(len(self._find_failed_agents()))
-        yield "resident memory: the leader; a client agent", f"{self.leader.megabytes():.0f} MB; {self._clients[0].megabytes():.0f} MB"
+        yield "resident memory", {"the leader": f"{self.leader.megabytes():.0f} MB",
+                                  "a client agent": f"{self._clients[0].megabytes():.0f} MB"}
 
     def _start_simulation(self) -> None:
         assembly = next(ROOT.glob("perf/Gossip/bin/Release/*/Consul.Fast.Perf.Gossip.dll"), None) or sys.exit("build perf/Gossip first")
@@ -134,8 +135,9 @@ class WholeDatacenter(SecuredCluster):
         allocated, cpu = self.allocated([server]), server.cpu()
         served = self._simulate("join", server.host, self._size, JOINS)
         cpu, allocated = server.cpu() - cpu, self.allocated([server]) - allocated
-        yield (f"{JOINS} concurrent joins: CPU per join; allocation per join; joins served",
-               f"{cpu / JOINS * 1e3:.0f} ms; {allocated / JOINS / 1e6:.1f} MB; {served}")
+        yield f"{JOINS} concurrent joins", {
+            "CPU per join": f"{cpu / JOINS * 1e3:.0f} ms", "allocation per join": f"{allocated / JOINS / 1e6:.1f} MB",
+            "served": str(served)}
 
     def _restart_followers(self) -> Iterator[Row]:
         slowest = max(self._restart(server) for server in self.servers if server is not self.leader)

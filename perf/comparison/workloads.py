@@ -52,7 +52,7 @@ PRODUCTION = {
         "key-https": Http("read a key, HTTPS to the leader", READ_KEY, tls=True),
         "key-200KB": Http("read a 200 KB value", get("/v1/kv/big", has_value(data.LARGE_VALUE))),
         "prefix-50": Http("read a prefix of 50 keys", get("/v1/kv/app/7/?recurse", has_length(50))),
-        "keys-10000": Http("list 10 000 key names", get("/v1/kv/app/?keys", has_length(10_000)), connections=8),
+        "keys-10000": Http("list 10,000 key names", get("/v1/kv/app/?keys", has_length(10_000)), connections=8),
     },
     "New connections": {
         "key-new-connection": Http("read a key on a new connection", READ_KEY_AND_CLOSE, connections=8),
@@ -74,8 +74,8 @@ PRODUCTION = {
         "health-cached": Http("health of 100 instances, `?cached`", get(f"{WEB}?passing&cached", has_length(100))),
         "health-filter": Http("health of 100 instances, filtered to 33", get(f"{WEB}?filter=Service.Meta.v%3D%3D%221%22", has_length(33))),
         "health-https": Http("health of 100 instances, HTTPS to the leader", HEALTH_100, tls=True),
-        "state-any": Http("list 3 000 checks", get("/v1/health/state/any", lambda body: len(body) >= 3000), connections=8),
-        "nodes": Http("list 1 000 nodes", get("/v1/catalog/nodes", lambda body: len(body) >= 1000), connections=8),
+        "state-any": Http("list 3,000 checks", get("/v1/health/state/any", lambda body: len(body) >= 3000), connections=8),
+        "nodes": Http("list 1,000 nodes", get("/v1/catalog/nodes", lambda body: len(body) >= 1000), connections=8),
         "services": Http("list 200 services", get("/v1/catalog/services", lambda body: len(body) >= 200)),
         "catalog-service": Http("list 100 instances", get("/v1/catalog/service/web", has_length(100))),
         "node": Http("list a node's services", [node_services(number) for number in range(data.NODES)]),
@@ -134,15 +134,15 @@ def team_list(path, names):
 
 VARIED = {
     "Varied and changing": {
-        "varied-key": Http("read one of 10 000 keys", mixed(team_key)),
+        "varied-key": Http("read one of 10,000 keys", mixed(team_key)),
         "varied-prefix-50": Http("read one of 200 prefixes of 50 keys",
                                  mixed(lambda team, prefix: Request(f"/v1/kv/app/{prefix}/?recurse", has_length(50), team=team))),
         "varied-put": Http("write a key", mixed(lambda team, key: put(f"/v1/kv/team/{team}/{key % 10}", "value {n}", team=team))),
         "varied-health-100": Http("health of 100 instances", mixed(lambda team, _: Request(f"{WEB}?passing", has_length(100), team=team))),
         "varied-health-15": Http("health of one of 200 services", mixed(team_health)),
-        "varied-state-any": Http("list 3 000 checks",
+        "varied-state-any": Http("list 3,000 checks",
                                  team_list("/v1/health/state/any", lambda body: {check["ServiceName"] for check in body}), connections=8),
-        "varied-nodes": Http("list 1 000 nodes",
+        "varied-nodes": Http("list 1,000 nodes",
                              mixed(lambda team, _: Request("/v1/catalog/nodes", lambda body: len(body) >= 1000, team=team)), connections=8),
         "varied-services": Http("list 200 services", team_list("/v1/catalog/services", set)),
         "varied-dns-100": Dns("DNS: service with 100 instances", [lookup("web.service")]),

@@ -3,12 +3,12 @@
 Each section takes the options and the binaries (Consul.Fast first), and yields its table's header and rows.
 """
 import base64, concurrent.futures, contextlib, json, os, pathlib, re, shutil, statistics, struct, subprocess, sys, tempfile, time
-from .pages import thousands
+from .pages import columns, thousands
 from .servers import OURS, ROOT, Agent, Etcd, Nginx, Sender, cluster, until
 
 CPU = "ServerCpuMicrosecondsPerRequest"
 KEY = "/v1/kv/key"
-WAKE = "wake and respond to one of 5 000 blocking queries"
+WAKE = "wake and respond to one of 5,000 blocking queries"
 # By cluster size: the workload name, the index of the target server (0 is the leader), and the flags for `bench`.
 REQUESTS = {
     1: [("read a key", 0, ["-work=get"]),
@@ -72,7 +72,7 @@ def requests(options, programs):
         rounds = in_turn(options, *[lambda each=each: measure(each) for each in clusters])
         results = middle(rounds)
         slow = [middle(sorted(each, key=lambda result: result["LatencyMicroseconds"]["P99"])) for each in zip(*rounds)]
-        cells = [cell for result, p99 in zip(results, slow) for cell in (f"{result[CPU]:.1f} µs", latency(p99, "P99"))]
+        cells = [cell for result, p99 in zip(results, slow) for cell in (f"{result[CPU]:,.1f} µs", latency(p99, "P99"))]
         return [work, *cells, *[f"{other[CPU] / results[0][CPU]:.1f}" for other in results[1:]]]
 
     yield ["work", "CPU", "p99", "Consul: CPU", "p99", "times cheaper"]
@@ -125,12 +125,7 @@ def others(options, programs):
 
 def side_by_side(measure):
     """Turns a function that yields (name, value) pairs for one binary into a section with one column per binary."""
-    def section(options, programs):
-        yield ["", "Consul.Fast", "Consul"]
-        columns = [dict(measure(options, program)) for program in programs]
-        for name in columns[0]:
-            yield [name, *[column[name] for column in columns]]
-    return section
+    return lambda options, programs: columns("", programs, lambda program: measure(options, program))
 
 
 @side_by_side
@@ -139,7 +134,7 @@ def waiting(options, program):
         # Consul.Fast trims its heap one second after startup, which must not affect the per-query measurement.
         time.sleep(2)
         each = number("# bytes per connection", watch(server, 1))
-        yield "memory for each of 5 000 blocking queries, with its connection", f"{each / 1000:.1f} KB"
+        yield "memory for each of 5,000 blocking queries, with its connection", f"{each / 1000:.1f} KB"
         starts = []
         for _ in range(5):
             with Agent(program) as client:
@@ -149,16 +144,16 @@ def waiting(options, program):
         with Agent(program, f"-join={server.host}") as client:
             time.sleep(20)
             sizes = [time.sleep(1) or (client.megabytes(), client.megabytes("RssAnon")) for _ in range(40)]
-            yield ("its idle memory, the median of seconds 20 to 60; anonymous only",
-                   "; ".join(f"{statistics.median(each):.1f} MB" for each in zip(*sizes)))
+            yield "its idle memory, the median of seconds 20 to 60", {
+                kind: f"{statistics.median(each):.1f} MB" for kind, each in zip(("resident", "anonymous"), zip(*sizes))}
 
 
 def clients(options, programs):
-    yield ["10 000 clients at the leader of three servers", "Consul.Fast"]
+    yield ["10,000 clients at the leader of three servers", "Consul.Fast"]
     with cluster(programs[0], 3) as (leader, follower, _):
         text = project("Load", "-work=clients", f"-address={leader.host}:8300", "-connections=10000", "-seconds=30", "-rounds=5",
                        f"-pid={leader.pid}", f"-kill={leader.pid}", f"-next={follower.host}")
-    yield ["50 000 registrations", f"{number('# s for', text)} s"]
+    yield ["50,000 registrations", f"{number('# s for', text)} s"]
     yield ["the leader's CPU while nothing changes", f"{number('# % of', text)} % of a core"]
     yield ["its memory", f"{number('# MB', text):.0f} MB"]
     yield ["a change has reached all, the slowest of five", f"{number('p100#', text) / 1e6:.2f} s"]
@@ -191,7 +186,7 @@ def page(options, program):
             first[form].append(cost(server, [0], form))
             if len(first[""]) == 3:
                 later = cost(server, range(1, 21)), cost(client, range(21, 41))
-    yield "10 000 services: CPU for a server's first list, as the web UI requests it", f"{min(first['?summary']):.0f} ms"
+    yield "10,000 services: CPU for a server's first list, as the web UI requests it", f"{min(first['?summary']):.0f} ms"
     yield "its first list in full", f"{min(first['']):.0f} ms"
     yield "in full after each change", f"{later[0]:.0f} ms"
     yield "the same at a client agent, with its server", f"{later[1]:.0f} ms"
@@ -218,12 +213,12 @@ def snapshots(options, program):
     with cluster(program, 1) as servers:
         begin = time.monotonic()
         servers[0].call("/v1/snapshot", saved)
-        yield (f"an archive of {len(saved) / 1e6:.0f} MB restored; the peak of memory",
-               f"{time.monotonic() - begin:.1f} s; {servers[0].megabytes('VmHWM'):.0f} MB")
+        yield f"restoring a snapshot of {len(saved) / 1e6:.0f} MB", {
+            "duration": f"{time.monotonic() - begin:.1f} s", "peak memory": f"{servers[0].megabytes('VmHWM'):.0f} MB"}
         write = lambda: bench(servers, 3 * options.seconds, "-work=put")
         alone, (saving,) = write(), while_saving(servers[0], 0, write)
-        yield "55 000 writes over 64 connections, by their rate", f"{55_000 / alone['RequestsPerSecond']:.1f} s"
-        yield "their p99; while that state is saved again and again", f"{latency(alone, 'P99')}; {latency(saving, 'P99')}"
+        yield "55,000 writes over 64 connections, by their rate", f"{55_000 / alone['RequestsPerSecond']:.1f} s"
+        yield "their p99", {"alone": latency(alone, "P99"), "while snapshots are saved continuously": latency(saving, "P99")}
 
 
 def stolen():
@@ -232,8 +227,8 @@ def stolen():
 
 
 def pauses(options, programs):
-    yield [f"{options.minutes:g} min, 130 000 keys saved every 10 s", "p99", "p99.9", "longest"]
-    works = {"5 000 reads a second": ["-work=get", "-rate=5000"], "1 000 writes a second": ["-work=put", "-rate=1000"]}
+    yield [f"{options.minutes:g} min, 130,000 keys saved every 10 s", "p99", "p99.9", "longest"]
+    works = {"5,000 reads a second": ["-work=get", "-rate=5000"], "1,000 writes a second": ["-work=put", "-rate=1000"]}
     with cluster(programs[0], 1) as servers:
         servers[0].call("/v1/snapshot", archive(130_000))
         before = stolen()
@@ -268,7 +263,8 @@ def gc(options, programs):
             write(keys + written)
             written += batch
         yield ["keys rewritten", thousands(written)]
-        yield ["1 000 reads a second at the leader: p99; longest", f"{latency(reading.result(), 'P99')}; {latency(reading.result(), 'Max')}"]
+        for name, share in (("p99", "P99"), ("longest", "Max")):
+            yield [f"1,000 reads a second at the leader: {name}", latency(reading.result(), share)]
         yield ["elections, including those during the initial load", str(term() - before)]
 
 

@@ -3,8 +3,8 @@
 Every proxy has the upstream whose endpoint changes, and nine of 99 other upstreams. Each upstream has ten instances. ACLs and TLS are off.
 """
 import json, statistics, time
-from .fleet import LoadProcess
-from .pages import thousands
+from .fleet import LoadProcess, describe_delays
+from .pages import columns, thousands
 from .servers import Agent, cluster, settle, until
 
 SERVICES, UPSTREAMS, INSTANCES, CHANGES = 100, 10, 10, 5
@@ -42,7 +42,6 @@ def time_change(server, agent, proxies, version):
 
 
 def measure(program, count):
-    """Returns the program's column."""
     with cluster(program, 1, connect={"enabled": True, "ca_config": {"csr_max_per_second": 0}}) as (server,):
         for service in range(SERVICES):
             for number in range(INSTANCES):
@@ -57,12 +56,12 @@ def measure(program, count):
                 settle([agent, server], interval=1, timeout=20)
                 # The first change only warms up the load generator.
                 delays, cpu = zip(*[time_change(server, agent, proxies, version) for version in range(CHANGES + 1)][1:])
-                return [f"{statistics.median(delays):.2f} s; {max(delays):.2f} s", f"{thousands(1000 * statistics.mean(cpu))} ms",
-                        f"{thousands(agent.megabytes())} MB; {thousands(agent.megabytes('VmHWM'))} MB", f"{startup:.1f} s"]
+                yield "an endpoint change has reached all", describe_delays(delays)
+                yield "the client agent's CPU time per change", f"{thousands(1000 * statistics.mean(cpu))} ms"
+                yield "its peak memory", f"{thousands(agent.megabytes('VmHWM'))} MB"
+                yield "from its start until all proxies are configured", f"{startup:.1f} s"
 
 
 def section(options, programs):
-    yield [f"{thousands(options.proxies)} proxies with ten upstreams each", *["Consul.Fast", "Consul"][:len(programs)]]
-    labels = ["an endpoint change has reached all: median; slowest of five", "the client agent's CPU time per change",
-              "its memory; its peak", "from its start until all proxies are configured"]
-    yield from map(list, zip(labels, *[measure(program, options.proxies) for program in programs]))
+    title = f"{thousands(options.proxies)} proxies with ten upstreams each"
+    return columns(title, programs, lambda program: measure(program, options.proxies))

@@ -8,7 +8,7 @@ namespace Consul.Fast.Browser.Tests;
 [Collection(StageCollection.Name)]
 public sealed class OutageTests(Stage stage)
 {
-    private const string Time = @"\d+:\d\d( [AP]M)?";
+    private const string Time = @"(\d{4}-\d\d-\d\d )?\d\d:\d\d";
 
     [BrowserFact]
     public async Task Outages_are_ranked_located_and_dated()
@@ -39,7 +39,7 @@ public sealed class OutageTests(Stage stage)
             static row => Assert.Matches($"^Node c is failing Affects payments, search, and api since {Time}$", row),
             static row => Assert.StartsWith("search is degraded 1 of 2 healthy; node c is failing", row, StringComparison.Ordinal),
             static row => Assert.StartsWith("api is degraded 2 of 3 healthy", row, StringComparison.Ordinal),
-            static row => Assert.StartsWith("db is degraded 1 of 1 healthy; 1 instance with a warning", row, StringComparison.Ordinal));
+            static row => Assert.StartsWith("db is degraded 0 of 1 passing; 1 instance with a warning", row, StringComparison.Ordinal));
 
         await tab.Click("Services");
         await tab.Sees("cache");
@@ -60,7 +60,7 @@ public sealed class OutageTests(Stage stage)
     }
 
     [BrowserTheory]
-    [InlineData(200, false, "^since .*2001")]
+    [InlineData(200, false, @"^since 2001-\d\d-\d\d \d\d:\d\d$")]
     [InlineData(200, true, "^since before .*2001")]
     [InlineData(404, false, "^$")]
     public async Task Start_of_an_outage_comes_from_the_server_or_is_omitted(int status, bool beganEarlier, string expected)

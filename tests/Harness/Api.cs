@@ -37,6 +37,8 @@ internal sealed class Api : IDisposable
 
     public Task<AgentResponse> Put(string path, byte[] body) => Send(HttpMethod.Put, path, body);
 
+    public Task<AgentResponse> Post(string path, string body) => Send(HttpMethod.Post, path, Encoding.UTF8.GetBytes(body));
+
     public Task<AgentResponse> Delete(string path) => Send(HttpMethod.Delete, path);
 
     public Task<AgentResponse> Send(HttpMethod method, string path, byte[]? body = null) =>

@@ -9,7 +9,7 @@ public sealed class CompareTests
     public async Task Dataplanes_start_follow_changes_survive_a_lost_server_and_log_out()
     {
         string output = await CompareAsync("dataplanes", "--dataplanes=6", "--mesh-raft-multiplier=3", "--idle=0");
-        Assert.Matches(@"\| an endpoint change has reached all[^|]*\| \d+\.\d\d s;", output);
+        Assert.Matches(@"\| an endpoint change has reached all[^|]*\| \d+\.\d\d s \|", output);
         // The two dataplanes of the killed server must have moved.
         Assert.Matches(@"\| server switches[^|]*\| ([2-9]|\d{2,}) \|", output);
     }
@@ -21,7 +21,7 @@ public sealed class CompareTests
         string output = await CompareAsync("datacenter", "--members=5000");
         Assert.Contains("| servers that 3 joining agents miss | 0 |", output, StringComparison.Ordinal);
         Assert.Contains("| real agents that were declared failed | 0 |", output, StringComparison.Ordinal);
-        Assert.Matches(@"\| 40 concurrent joins[^|]*\|[^|]*; 40 \|", output);
+        Assert.Contains("| 40 concurrent joins: served | 40 |", output, StringComparison.Ordinal);
         // The leader's full reconciliation, once a minute, must not be needed.
         foreach (string row in (string[])["cold start", "a tenth is lost", "they return"]) Assert.Matches($@"\| {row}[^|]*\| \d\.\d s \|", output);
     }

@@ -55,11 +55,11 @@ internal static partial class LogAgent
     [LoggerMessage(5616, LogLevel.Warning, "Check deregistration blocked by ACLs: check={CheckId} accessorID={Accessor}")]
     public static partial void CheckDeregistrationBlocked(this ILogger logger, string checkId, string accessor);
 
-    [LoggerMessage(5617, LogLevel.Error, "failed to sync remote state: error={Error}")]
-    public static partial void FullSyncFailed(this ILogger logger, string error);
+    [LoggerMessage(EventId = 5617, Message = "failed to sync remote state: error={Error}")]
+    public static partial void FullSyncFailed(this ILogger logger, LogLevel level, string error);
 
-    [LoggerMessage(5618, LogLevel.Error, "failed to sync changes: error={Error}")]
-    public static partial void PartialSyncFailed(this ILogger logger, string error);
+    [LoggerMessage(EventId = 5618, Message = "failed to sync changes: error={Error}")]
+    public static partial void PartialSyncFailed(this ILogger logger, LogLevel level, string error);
 
     [LoggerMessage(5619, LogLevel.Information, "started state syncer")]
     public static partial void StartedSyncer(this ILogger logger);

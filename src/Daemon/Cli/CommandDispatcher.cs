@@ -57,13 +57,13 @@ internal sealed class CommandDispatcher
         if (call.Version) return await _commands["version"].RunAsync([], context);
         if (call.Help && call.Command is null)
         {
-            await context.Out.WriteLineAsync(ProgramHelp(context));
+            await context.Out.WriteLineAsync(HelpText.ForProgram(context.Program, _commands));
             return ExitCode.Success;
         }
 
         if (call.Command is null || !_commands.TryGetValue(call.Command, out ICommand? command))
         {
-            await context.Error.WriteLineAsync(ProgramHelp(context));
+            await context.Error.WriteLineAsync(HelpText.ForProgram(context.Program, _commands));
             if (call.Command is not null) await context.Error.WriteLineAsync(Unknown("", call.Command, _commands.Keys));
             return ExitCode.UnknownCommand;
         }
@@ -89,9 +89,4 @@ internal sealed class CommandDispatcher
             .Select(name => name[group.Length..]).Where(static name => !name.Contains(' ', StringComparison.Ordinal)));
         return $"Unknown command: {group}{word}{(near is null ? "" : $" (did you mean {group}{near}?)")}";
     }
-
-    private string ProgramHelp(CommandContext context) => HelpText.ForProgram(
-        context.Program,
-        _commands.Values.Where(static command => !command.Name.Contains(' ', StringComparison.Ordinal))
-            .Select(static command => (command.Name, command.Synopsis)));
 }

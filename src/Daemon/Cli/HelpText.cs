@@ -22,27 +22,28 @@ internal static class HelpText
     public static string ForGroup(string usage, IEnumerable<(string Name, string Synopsis)> subcommands)
     {
         var text = new StringBuilder(usage.Trim()).Append("\n\nSubcommands:\n");
-        AppendCommands(text, subcommands);
+        (string Name, string Synopsis)[] sorted = [.. subcommands.OrderBy(static command => command.Name, StringComparer.Ordinal)];
+        int width = sorted.Max(static command => command.Name.Length);
+        foreach ((string name, string synopsis) in sorted) AppendCommand(text, name, width, synopsis);
         return text.ToString().TrimEnd('\n');
     }
 
-    /// <summary>Formats the list of top-level commands, with a trailing newline.</summary>
-    public static string ForProgram(string program, IEnumerable<(string Name, string Synopsis)> commands)
+    /// <summary>Formats the top-level commands by topic, with a trailing newline.</summary>
+    public static string ForProgram(string program, IReadOnlyDictionary<string, ICommand> commands)
     {
         var text = new StringBuilder($"Usage: {program} [--version] [--help] <command> [<args>]\n\nAvailable commands are:\n");
-        AppendCommands(text, commands);
-        return text.Append($"\nRun \"{program} <command> -h\" for a command's options and examples.\n").ToString();
+        int width = CommandTopics.All.SelectMany(static topic => topic.Commands).Max(static name => name.Length);
+        foreach ((string title, string[] names) in CommandTopics.All)
+        {
+            text.Append('\n').Append(title).Append(":\n");
+            foreach (string name in names.Where(commands.ContainsKey)) AppendCommand(text, name, width, commands[name].Synopsis);
+        }
+
+        return text.Append($"\nTry \"{program} agent -dev -demo\". Run \"{program} help <command>\" for options and examples.\n").ToString();
     }
 
-    private static void AppendCommands(StringBuilder text, IEnumerable<(string Name, string Synopsis)> commands)
-    {
-        (string Name, string Synopsis)[] sorted = [.. commands.OrderBy(static command => command.Name, StringComparer.Ordinal)];
-        int width = sorted.Max(static command => command.Name.Length);
-        foreach ((string name, string synopsis) in sorted)
-        {
-            text.Append("    ").Append(name.PadRight(width)).Append("    ").Append(synopsis).Append('\n');
-        }
-    }
+    private static void AppendCommand(StringBuilder text, string name, int width, string synopsis) =>
+        text.Append("    ").Append(name.PadRight(width)).Append("    ").Append(synopsis).Append('\n');
 
     private static void AppendFlags(StringBuilder text, string title, IEnumerable<Flag> flags)
     {

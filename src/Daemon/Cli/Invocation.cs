@@ -16,6 +16,7 @@ internal readonly record struct Invocation(string? Command, string[] Arguments, 
             if (arg == "--") break;
             if (arg is "-h" or "-help" or "--help") help = true;
             else if (command is not null) continue;
+            else if (arg == "help") help = true;
             else if (arg is "-v" or "-version" or "--version") version = true;
             else if (arg.StartsWith('-')) flagsBefore = true;
             else if (arg.Length > 0) (command, arguments) = Select(args.AsSpan(i), isCommand);

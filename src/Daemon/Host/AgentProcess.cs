@@ -124,6 +124,8 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
 
     public Task<int> Ended => _ended.Task;
 
+    public Task Registered => _local.Agent.Syncer.Settled;
+
     public RouteTable Routes { get; }
 
     public HttpApplication Api => _http.Application;

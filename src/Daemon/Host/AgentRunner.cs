@@ -21,13 +21,8 @@ internal sealed class AgentRunner(
         var start = new StartStep(signals, _logger, context.StopExitCode);
         if (await start.RunAsync(process.StartAsync, cancellation) is { } startExitCode) return startExitCode;
         _logger.Running();
-        if (StartupHints.GetAddress(context.Config) is { } address)
-        {
-            _logger.ServesApi(address);
-            _logger.TryCommand(StartupHints.Command(address));
-        }
-
         if (HeapState.Limit is > 0 and var limit) _logger.MemoryLimited(limit >> 20);
+        await StartupHints.LogAsync(context, process, _logger);
         using var heap = new HeapMonitor(context.Time);
         Task<int> ended = process.Ended;
         while (true)

@@ -25,7 +25,10 @@ internal sealed class FindingsEndpoint(RouteTable routes, AgentAuthorization aut
         string datacenter = exchange.Datacenter() == exchange.Options.Node.Datacenter ? "" : exchange.Datacenter();
         var api = new Subrequests(routes, exchange, logger);
         var diagnosis = new Diagnosis(s_areas);
-        var remedies = new Remedies("consul-fast", [], new ClientSettings { Address = "127.0.0.1:8500", Datacenter = datacenter });
+
+        // A remedy names the token's variable, so any value will do.
+        var caller = new ClientSettings { Address = exchange.Origin, Datacenter = datacenter, Token = authorization.IsEnabled ? "set" : "" };
+        var remedies = new Remedies("consul-fast", [], caller);
         await new DoctorChecks(new DoctorClient(GetAsync, datacenter, time, exchange.Aborted), diagnosis, remedies).RunAsync();
         exchange.Json(diagnosis.ToReport(), RecordJson.Write);
 

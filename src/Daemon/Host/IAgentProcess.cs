@@ -10,6 +10,9 @@ internal interface IAgentProcess : IAsyncDisposable
     /// </summary>
     Task<int> Ended { get; }
 
+    /// <summary>Completes when the started agent has registered itself in the catalog.</summary>
+    Task Registered { get; }
+
     /// <summary>Starts all components, in Consul's order.</summary>
     /// <exception cref="IOException">The data directory or a listener cannot be opened; the message is shown to the user.</exception>
     /// <exception cref="ConfigException">A configured definition cannot be registered.</exception>

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Sockets;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Pools;
@@ -82,6 +83,12 @@ internal static partial class LogLifecycle
 
     [LoggerMessage(5037, LogLevel.Information, "The HTTP API is at {Address}")]
     public static partial void ServesApi(this ILogger logger, string address);
+
+    [LoggerMessage(6490, LogLevel.Information, "The web UI is at {Address}")]
+    public static partial void ServesUi(this ILogger logger, string address);
+
+    [LoggerMessage(6491, LogLevel.Information, "DNS is at {Address}")]
+    public static partial void ServesDns(this ILogger logger, IPEndPoint address);
 
     [LoggerMessage(5038, LogLevel.Information, "Try: {Command}")]
     public static partial void TryCommand(this ILogger logger, string command);

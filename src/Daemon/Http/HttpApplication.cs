@@ -24,6 +24,9 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
 
     private volatile HttpOptions _options = options;
 
+    /// <summary>False if the caller evaluates the errors of its requests itself.</summary>
+    public bool LogsErrors { get; init; } = true;
+
     /// <summary>The current settings. A reload replaces them for all later requests.</summary>
     public HttpOptions Options
     {
@@ -205,7 +208,7 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
 
     private void Report(HttpExchange exchange, long start)
     {
-        if (exchange.ErrorText is { } error)
+        if (LogsErrors && exchange.ErrorText is { } error)
         {
             string url = LogUrl.Redact(exchange.RawTarget);
             error = LogUrl.RedactError(error, exchange.RawTarget, url);

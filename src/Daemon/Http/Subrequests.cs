@@ -11,7 +11,7 @@ namespace Consul.Fast.Daemon.Http;
 /// </summary>
 internal sealed class Subrequests(RouteTable routes, HttpExchange caller, ILogger logger)
 {
-    private readonly HttpApplication _application = new(routes, caller.Options, logger);
+    private readonly HttpApplication _application = new(routes, caller.Options, logger) { LogsErrors = false };
     private readonly string _token = caller.Token();
     private readonly HttpConnectionFeature _connection = new() { RemoteIpAddress = caller.RemoteAddress };
 

@@ -42,6 +42,7 @@ internal sealed class CoordinateSender(
     private const double RateMin = 1.0 / (24 * 60 * 60);
 
     private readonly BackgroundTask _task = new("coordinate updates", time, logger);
+    private bool _hasReachedLeader;
 
     public void Start() => _task.Start([RunAsync]);
 
@@ -78,10 +79,11 @@ internal sealed class CoordinateSender(
             lan.Local.Tag("segment"),
             new CoordinatePoint(coordinate.Vec, coordinate.Error, coordinate.Adjustment, coordinate.Height),
             secret));
+        _hasReachedLeader |= result.Error is null || !RpcErrors.IsNoCluster(result.Error);
         if (result.Error is not { } error) return;
         if (RpcErrors.IsPermissionDenied(error))
             PoolLog.CoordinateBlocked(logger, await callers.GetAccessorAsync(secret));
-        else PoolLog.CoordinateFailed(logger, error);
+        else PoolLog.CoordinateFailed(logger, _hasReachedLeader ? LogLevel.Error : LogLevel.Warning, error);
     }
 
     /// <summary>

@@ -95,6 +95,6 @@ internal static partial class PoolLog
     [LoggerMessage(5752, LogLevel.Warning, "Coordinate update blocked by ACLs: accessorID={Accessor}")]
     public static partial void CoordinateBlocked(ILogger logger, string accessor);
 
-    [LoggerMessage(5753, LogLevel.Error, "Coordinate update error: error={Error}")]
-    public static partial void CoordinateFailed(ILogger logger, string error);
+    [LoggerMessage(EventId = 5753, Message = "Coordinate update error: error={Error}")]
+    public static partial void CoordinateFailed(ILogger logger, LogLevel level, string error);
 }

@@ -111,9 +111,9 @@ internal static partial class ServerLog
     [LoggerMessage(5431, LogLevel.Information, "snapshot restored: id={Id} index={Index}")]
     public static partial void SnapshotRestored(ILogger logger, string id, ulong index);
 
-    [LoggerMessage(5485, LogLevel.Warning,
+    [LoggerMessage(EventId = 5485, Message =
         "raised the cluster's state level; servers of earlier versions can no longer join: level={Level} feature=\"{Feature}\"")]
-    public static partial void StateLevelRaised(ILogger logger, int level, string feature);
+    public static partial void StateLevelRaised(ILogger logger, LogLevel severity, int level, string feature);
 
     [LoggerMessage(5486, LogLevel.Warning, "storing registrations without their newer descriptive fields: {Cause}")]
     public static partial void FieldsTrimmed(ILogger logger, string cause);

@@ -50,7 +50,10 @@ internal sealed record ServerRaft(
             logger, transport));
         var levels = new StateLevelGate(
             node.Value, store, network.Servers.ById, () => ListSecondaryMembers(agent), agent.Time,
-            agent.Loggers.CreateLogger("agent.server"));
+            agent.Loggers.CreateLogger("agent.server"))
+        {
+            RaiseSeverity = config.Node.DevMode ? LogLevel.Debug : LogLevel.Warning,
+        };
         return new ServerRaft(storage, store, fence, peers, transport, node.Value, levels);
     }
 

@@ -116,6 +116,9 @@ public static class RpcErrors
 
     public static bool IsNoLeader(string error) => error.Contains(NoLeader, StringComparison.Ordinal);
 
+    /// <summary>Whether the error is one that every agent gets until its cluster has formed.</summary>
+    public static bool IsNoCluster(string error) => IsNoLeader(error) || error.Contains(NoServers, StringComparison.Ordinal);
+
     public static bool IsNoPathToDatacenter(string error) => error.Contains(NoPathToDatacenter, StringComparison.Ordinal);
 
     public static bool IsClientOverload(string error) => error.EndsWith(ClientOverload, StringComparison.Ordinal);

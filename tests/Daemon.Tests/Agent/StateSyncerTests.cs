@@ -1,9 +1,11 @@
 using Consul.Fast.Daemon.Agent;
 using Consul.Fast.Daemon.Agent.Local;
 using Consul.Fast.Daemon.Agent.Sync;
+using Consul.Fast.Daemon.Tests.Pools;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Storage.Records;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Agent;
@@ -137,9 +139,27 @@ public sealed class StateSyncerTests : IAsyncLifetime, IDisposable
         await Until.True(() => _catalog.Node is not null, "an early retry");
     }
 
-    private StateSyncer Start(SyncIntervals intervals)
+    [Fact]
+    public async Task Missing_leader_is_an_error_only_after_the_first_sync()
     {
-        var syncer = new StateSyncer(_sync, intervals, static () => 1, TimeProvider.System, NullLogger.Instance);
+        var log = new LogLines();
+        _catalog.FailRead = static () => "No cluster leader";
+        StateSyncer syncer = Start(Slow, log);
+        await Until.True(() => log.Lines.Contains("Warning: failed to sync remote state: error=No cluster leader"), "the warning");
+        Assert.False(syncer.Settled.IsCompleted);
+
+        _catalog.FailRead = static () => null;
+        syncer.TriggerFull();
+        await syncer.Settled.WaitAsync(Until.Deadline);
+        _catalog.FailRead = static () => "No cluster leader";
+        syncer.TriggerFull();
+
+        await Until.True(() => log.Lines.Contains("Error: failed to sync remote state: error=No cluster leader"), "the error");
+    }
+
+    private StateSyncer Start(SyncIntervals intervals, ILogger? logger = null)
+    {
+        var syncer = new StateSyncer(_sync, intervals, static () => 1, TimeProvider.System, logger ?? NullLogger.Instance);
         Run(syncer);
         return syncer;
     }

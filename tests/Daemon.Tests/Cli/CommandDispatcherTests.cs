@@ -19,6 +19,7 @@ public sealed class CommandDispatcherTests
     [Theory]
     [InlineData("-h")]
     [InlineData("--help")]
+    [InlineData("help")]
     public async Task Top_level_help_goes_to_stdout(string line)
     {
         CliRun run = await CliRun.Create(Words(line));
@@ -26,9 +27,22 @@ public sealed class CommandDispatcherTests
         Assert.StartsWith("Usage: consul-fast [--version]", run.Out);
     }
 
+    [Fact]
+    public async Task Top_level_help_lists_each_command_once_and_starts_with_those_for_newcomers()
+    {
+        string[] listed = [.. (await CliRun.Create(["help"])).Out.Split('\n')
+            .Where(static line => line.StartsWith("    ", StringComparison.Ordinal)).Select(static line => line.Trim().Split(' ')[0])];
+
+        Assert.Equal(["agent", "init", "doctor"], listed[..3]);
+        Assert.Equal(
+            Daemon.Host.CommandList.All().Select(static command => command.Name).Where(static name => !name.Contains(' ')).Order(), listed.Order());
+    }
+
     [Theory]
     [InlineData("kv get -h", "Usage: consul-fast kv get")]
     [InlineData("kv get x -http-addr y -help", "Usage: consul-fast kv get")]
+    [InlineData("help init", "Usage: consul-fast init")]
+    [InlineData("help kv get", "Usage: consul-fast kv get")]
     [InlineData("-help kv get", "Usage: consul-fast kv get")]
     [InlineData("kv -h get", "Usage: consul-fast kv <subcommand>")]
     [InlineData("operator raft list-peers -h", "Usage: consul-fast operator raft list-peers")]

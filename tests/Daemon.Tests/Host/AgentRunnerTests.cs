@@ -181,6 +181,8 @@ public sealed class AgentRunnerTests : IDisposable
 
         public Func<CancellationToken, Task>? Starting { get; set; }
 
+        public Task Registered => Task.CompletedTask;
+
         public Action? Started { get; set; }
 
         public Task Leaving { get; set; } = Task.CompletedTask;

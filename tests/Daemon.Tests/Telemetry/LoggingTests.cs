@@ -34,6 +34,13 @@ public sealed partial class LoggingTests : IDisposable
     }
 
     [Fact]
+    public void Dates_are_ISO_8601_in_UTC()
+    {
+        var time = new DateTimeOffset(2027, 2, 21, 15, 4, 5, TimeSpan.FromHours(2));
+        Assert.All(new object[] { time, time.UtcDateTime, time.LocalDateTime }, static each => Assert.Equal("2027-02-21T13:04:05Z", LogValue.FormatForText(each)));
+    }
+
+    [Fact]
     public async Task Json_lines_are_objects_with_typed_values()
     {
         await using (AgentLogging logging = Create(new LoggingConfig { Json = true }))

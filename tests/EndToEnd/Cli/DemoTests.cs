@@ -35,6 +35,21 @@ public sealed class DemoTests
     }
 
     [Fact]
+    public async Task Start_ends_with_the_addresses_and_has_no_warning()
+    {
+        using Agent agent = await Agent.StartAsync(new AgentOptions { Server = false, Flags = ["-dev", "-demo", "-api-version=1.21"] });
+        await Until.True(() => agent.Output.Contains("Try: "), "the hints");
+        (await agent.Api.Put("/v1/kv/expiring?ttl=1m", "raises the state level")).Expect(200);
+
+        string url = $"http://{agent.HttpAddress}";
+        Assert.Matches(
+            $"(?s)Consul agent running!.*The HTTP API is at {url}\n[^\n]*The web UI is at {url}/ui/\n[^\n]*DNS is at 127.0.0.1:{agent.DnsPort}\n"
+            + $"[^\n]*Try: consul-fast catalog services -http-addr={url}\n",
+            agent.Output.Text);
+        Assert.DoesNotMatch(@"\[(WARN|ERROR)\]", agent.Output.Text);
+    }
+
+    [Fact]
     public async Task Demo_requires_dev_mode()
     {
         using var agent = Agent.Launch(new AgentOptions { Flags = ["-demo"] });

@@ -64,6 +64,8 @@ public sealed class PeeringTests
             new AgentOptions { NodeName = "restored", Flags = ["-datacenter=dc-east", "-api-version=1.21", $"-grpc-tls-port={port}"] });
         CommandResult restore = await server.Run("snapshot", "restore", RecordedClusters.GetPath("snapshot-east.snap"));
         Assert.True(restore.Exit == 0, restore.Error);
+        Assert.Contains("peering resume", restore.Error, StringComparison.Ordinal);
+        Assert.Equal(0, (await server.Run("peering", "resume", "-name=west")).Exit);
         JsonElement roots = (await server.Api.Get("/v1/connect/ca/roots")).Expect(200).Json;
         Assert.Equal(RecordedClusters.EastTrustDomain, roots.GetProperty("TrustDomain").GetString());
         string root = roots.GetProperty("Roots").EnumerateArray().Single().GetProperty("RootCert").GetString()!;
@@ -78,6 +80,48 @@ public sealed class PeeringTests
         await Until.True(() => stream.Resources.GetValueOrDefault((PeerWire.Service, "web"))?["Nodes"] is not null);
         await Until.True(async () => (await server.Api.Get("/v1/health/service/imported?peer=west")).Json.GetArrayLength() == 1);
         Assert.Equal("ACTIVE", (await server.Api.Get("/v1/peering/west")).Json.GetProperty("State").GetString());
+    }
+
+    /// <summary>Only the proxy knows the acceptor's name.</summary>
+    [Fact]
+    public async Task Peer_is_dialed_through_HTTPS_PROXY()
+    {
+        using var proxy = new TcpListener(IPAddress.Loopback, 0);
+        proxy.Start();
+        int port = Ports.Free();
+        using Agent east = await Agent.StartAsync(new AgentOptions { Flags = ["-api-version=1.21", $"-grpc-tls-port={port}"] });
+        using Agent west = await Agent.StartAsync(new AgentOptions
+        {
+            Flags = ["-api-version=1.21", $"-grpc-tls-port={Ports.Free()}"],
+            Environment = { ["HTTPS_PROXY"] = $"http://{proxy.LocalEndpoint}", ["NO_PROXY"] = "none.invalid" },
+        });
+        CommandResult token = default!;
+        await Until.True(async () =>
+            (token = await east.Run("peering", "generate-token", "-name=west", "-server-external-addresses=east.invalid:8503")).Exit == 0);
+        using var stop = new CancellationTokenSource();
+        Task serving = ServeAsync();
+
+        CommandResult established = await west.Run("peering", "establish", "-name=east", $"-peering-token={token.Out.Trim()}");
+
+        Assert.True(established.Exit == 0, established.Error);
+        await Until.True(async () => (await west.Api.Get("/v1/peering/east")).Json.GetProperty("State").GetString() == "ACTIVE");
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => serving);
+
+        async Task ServeAsync()
+        {
+            while (true) _ = TunnelAsync(await proxy.AcceptTcpClientAsync(stop.Token));
+        }
+
+        async Task TunnelAsync(TcpClient client)
+        {
+            await using Stream near = client.GetStream(), far = await ConnectAsync(new IPEndPoint(IPAddress.Loopback, port));
+            using var reader = new StreamReader(near);
+            if (await reader.ReadLineAsync() != "CONNECT east.invalid:8503 HTTP/1.1") return;
+            while (await reader.ReadLineAsync() is [_, ..]) continue;
+            await near.WriteAsync("HTTP/1.1 200 OK\r\n\r\n"u8.ToArray());
+            await Task.WhenAny(near.CopyToAsync(far), far.CopyToAsync(near));
+        }
     }
 
     private static async Task<Stream> ConnectAsync(IPEndPoint address)

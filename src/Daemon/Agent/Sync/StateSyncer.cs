@@ -36,6 +36,8 @@ internal sealed class StateSyncer(CatalogSync sync, SyncIntervals intervals, Fun
         SingleReader = true,
     });
 
+    private readonly TaskCompletionSource _settled = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile bool _hasSynced;
     private int _changesWanted;
     private int _fullWanted;
     private int _leaderWanted;
@@ -71,6 +73,9 @@ internal sealed class StateSyncer(CatalogSync sync, SyncIntervals intervals, Fun
         TriggerFull();
     }
 
+    /// <summary>Completes when the catalog has the agent's state for the first time, and no further sync is due.</summary>
+    public Task Settled => _settled.Task;
+
     /// <summary>Pauses syncing until the matching <see cref="Resume"/>.</summary>
     public void Pause() => Interlocked.Increment(ref _pauses);
 
@@ -82,7 +87,9 @@ internal sealed class StateSyncer(CatalogSync sync, SyncIntervals intervals, Fun
     /// <summary>Runs a partial sync immediately, for callers that need their change in the catalog before they respond.</summary>
     public async Task SyncChangesNowAsync(CancellationToken cancellation)
     {
-        if (await sync.SyncChangesAsync(cancellation).ConfigureAwait(false) is { } error) logger.PartialSyncFailed(error);
+        if (await sync.SyncChangesAsync(cancellation).ConfigureAwait(false) is not { } error) return;
+        LogLevel level = GetLevel(error);
+        logger.PartialSyncFailed(level, error);
     }
 
     /// <summary>Runs the sync loop until cancelled.</summary>
@@ -122,10 +129,15 @@ internal sealed class StateSyncer(CatalogSync sync, SyncIntervals intervals, Fun
         bool allowStale = Interlocked.Exchange(ref _leaderWanted, 0) == 0;
         string? error = await sync.SyncFullAsync(stop, allowStale).ConfigureAwait(false);
         _rejection = error is null || CatalogRejection.IsOutage(error) ? null : error;
+        _hasSynced |= error is null;
         if (error is null) return true;
-        logger.FullSyncFailed(error);
+        LogLevel level = GetLevel(error);
+        logger.FullSyncFailed(level, error);
         return false;
     }
+
+    /// <summary>An agent that starts before its cluster has formed is healthy.</summary>
+    private LogLevel GetLevel(string error) => !_hasSynced && RpcErrors.IsNoCluster(error) ? LogLevel.Warning : LogLevel.Error;
 
     private async Task SyncChangesUntilFullAsync(CancellationToken stop)
     {
@@ -157,6 +169,7 @@ internal sealed class StateSyncer(CatalogSync sync, SyncIntervals intervals, Fun
         {
             if (Interlocked.Exchange(ref _fullWanted, 0) != 0) return Event.Full;
             if (withChanges && Interlocked.Exchange(ref _changesWanted, 0) != 0) return Event.Changes;
+            if (_hasSynced) _settled.TrySetResult();
             try
             {
                 await _wake.Reader.ReadAsync(either.Token).ConfigureAwait(false);

@@ -17,4 +17,10 @@ internal sealed partial class HttpExchange
         Warning ??= text;
         Headers[WarningHeader] = StringValues.Concat(Headers[WarningHeader], text);
     }
+
+    /// <summary>A development agent is never rolled back, so its state level does not matter.</summary>
+    public void WarnOfStateLevel(string warning)
+    {
+        if (!Options.Node.DevMode) Warn(warning);
+    }
 }

@@ -48,6 +48,9 @@ internal sealed partial class HttpExchange
 
     public string Method => _request.Method;
 
+    /// <summary>The scheme and the host that the client has addressed. The client chooses the host.</summary>
+    public string Origin => $"{_request.Scheme}://{_request.Headers.Host}";
+
     /// <summary>The request headers.</summary>
     public IHeaderDictionary RequestHeaders => _request.Headers;
 

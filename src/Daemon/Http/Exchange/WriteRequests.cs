@@ -34,7 +34,7 @@ internal static class WriteRequests
             result = await services.CallAsync(method, (TRequest)keyed.WithWriteId(null));
         WriteNotices notices = result.Meta.Notices;
         if (notices.IsReplayed) exchange.Headers[ReplayedHeader] = "true";
-        if (notices.RaisedLevel > 0) exchange.Warn(StateFeature.DescribeRaise(notices.RaisedLevel));
+        if (notices.RaisedLevel > 0) exchange.WarnOfStateLevel(StateFeature.DescribeRaise(notices.RaisedLevel));
         if ((isUnsupported || notices.IsKeyIgnored) && exchange.Headers.Remove(IdempotencyKey.Header)) exchange.Warn(KeyIgnored);
         return result;
     }

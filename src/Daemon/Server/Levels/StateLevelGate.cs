@@ -30,6 +30,9 @@ internal sealed class StateLevelGate(
     /// <summary>The last term in which this server has applied all entries of earlier leaders.</summary>
     private ulong _currentTerm;
 
+    /// <summary>How a raise is logged. It is a warning unless the cluster is never upgraded or rolled back.</summary>
+    public LogLevel RaiseSeverity { get; init; } = LogLevel.Warning;
+
     public int Level => store.Current.Level;
 
     /// <summary>Whether this server has ignored an idempotency key as the leader, and the level is still too low for such keys.</summary>
@@ -67,8 +70,9 @@ internal sealed class StateLevelGate(
     }
 
     /// <summary>Raises the level to that of a feature, unless the cluster has reached it.</summary>
+    /// <param name="isExpected">Whether the configuration requests the level, so that it deserves no warning.</param>
     /// <returns>The new level, which is 0 if this call has not raised it, and the error or null.</returns>
-    public async ValueTask<(int Level, string? Error)> RaiseAsync(StateFeature feature, RaiseCause cause)
+    public async ValueTask<(int Level, string? Error)> RaiseAsync(StateFeature feature, RaiseCause cause, bool isExpected = false)
     {
         await _turn.WaitAsync();
         try
@@ -80,7 +84,7 @@ internal sealed class StateLevelGate(
             string? error = rules.Check(feature, cause)
                 ?? await StoreAsync(SystemMetadataEntry.StateLevel, level.ToString(CultureInfo.InvariantCulture));
             if (error is not null) return (0, error);
-            ServerLog.StateLevelRaised(logger, level, feature.Name);
+            ServerLog.StateLevelRaised(logger, isExpected ? LogLevel.Information : RaiseSeverity, level, feature.Name);
             return (level, null);
         }
         finally
@@ -97,7 +101,8 @@ internal sealed class StateLevelGate(
     public async ValueTask<string?> RaiseNewClusterAsync(int level)
     {
         var feature = new StateFeature(level, "the features of initial_state_level");
-        return level <= Level || CheckOptional(feature) is not null ? null : (await RaiseAsync(feature, RaiseCause.Write)).Error;
+        return level <= Level || CheckOptional(feature) is not null ? null
+            : (await RaiseAsync(feature, RaiseCause.Write, isExpected: true)).Error;
     }
 
     /// <summary>Adds a server to Raft with the given function, unless it could not apply the log or use the CA.</summary>

@@ -14,6 +14,8 @@ internal static class LogValue
         string text => Secrets.Redact(text),
         bool flag => flag ? "true" : "false",
         TimeSpan duration => GoDuration.Format(duration),
+        DateTime time => Format(new DateTimeOffset(time.ToUniversalTime())),
+        DateTimeOffset time => time.UtcDateTime.ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture),
         Exception exception => Secrets.Redact(exception.Message),
         Uri url => Secrets.Redact(url.ToString()),
         IFormattable number => number.ToString(null, CultureInfo.InvariantCulture),

@@ -42,10 +42,14 @@ export async function addInstanceCounts(dc, services, signal) {
   for (const service of failing) service.Failing = byName.get(service.Name)?.Failing;
 }
 
-/** "0 of 3 healthy" */
-export const healthyCount = service => !service.InstanceCount ? 'no instances'
-  : service.status === 'unchecked' ? many(service.InstanceCount, 'instance')
-    : service.healthy === null ? `${many(service.ChecksCritical, 'check')} critical` : `${count(service.healthy)} of ${count(service.InstanceCount)} healthy`;
+/** "0 of 3 healthy". A service that is degraded although all instances are healthy counts those without a warning: "2 of 3 passing". */
+export function healthyCount({ InstanceCount: total, ChecksCritical, Failing: failing, status, healthy }) {
+  if (!total) return 'no instances';
+  if (status === 'unchecked') return many(total, 'instance');
+  if (healthy === null) return `${many(ChecksCritical, 'check')} critical`;
+  if (status !== 'degraded' || healthy < total) return `${count(healthy)} of ${count(total)} healthy`;
+  return failing?.Warning ? `${count(total - failing.Warning)} of ${count(total)} passing` : many(total, 'instance');
+}
 
 /** Says where a service fails: "node node-2 is failing". Empty if the service is healthy. */
 export function causeOf({ status, Failing: failing }) {

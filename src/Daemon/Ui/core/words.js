@@ -16,8 +16,14 @@ export const list = (all, most = 4) => names.format(all.length > most ? [...all.
 
 export const time = ms => ms < 1 ? 'under 1\u00a0ms' : ms < 1000 ? `${Math.round(ms)}\u00a0ms` : ms < 90_000 ? `${(ms / 1000).toFixed(ms < 10_000 ? 1 : 0)}\u00a0s` : `${Math.round(ms / 60_000)}\u00a0min`;
 
-/** Formats a time of day, with the date unless it is today. */
-export const clock = (ms, timeStyle = 'short') => new Date(ms).toLocaleString([], { timeStyle, dateStyle: new Date(ms).toDateString() === new Date().toDateString() ? undefined : 'medium' });
+/** Formats a local time in ISO 8601 order: "2027-02-21 14:05:09". */
+export const dateTime = at => new Date(new Date(at) - new Date(at).getTimezoneOffset() * 60_000).toISOString().replace('T', ' ').slice(0, -5);
+
+/** Formats a time of day, with the date unless it is today. Only the style `medium` has seconds. */
+export function clock(at, style = 'short') {
+  const [date, timeOfDay] = dateTime(at).split(' '), shown = style === 'medium' ? timeOfDay : timeOfDay.slice(0, 5);
+  return dateTime(Date.now()).startsWith(date) ? shown : `${date} ${shown}`;
+}
 
 /** Formats the start of a failure: "since 14:05", "since before 14:05", or nothing if the start is unknown. Upper bounds are rounded up. */
 export const since = start => !start ? '' : start.beganEarlier ? `since before ${clock(Math.ceil(start.time / 1000) * 1000, 'medium')}` : `since ${clock(start.time)}`;

@@ -43,7 +43,7 @@ class LinePlot extends HTMLElement {
     const clock = time => new Date(time).toLocaleTimeString([], { timeStyle: end - start < 300_000 ? 'medium' : 'short' });
     const timeTicks = [[start, 'start'], ...width > 360 ? [[(start + end) / 2, 'middle']] : [], [end, 'end']];
     render(this,
-      h('p', { class: 'caption' }, h('span', {}, this.label), pointer !== undefined && h('small', {}, new Date(near[0]).toLocaleTimeString()),
+      h('p', { class: 'caption' }, h('span', {}, this.label), pointer !== undefined && h('small', {}, clock(near[0], 'medium')),
         values.map((value, at) => h('b', { class: at ? 'second' : null }, this.names[at] && h('small', {}, this.names[at]), write(value)))),
       h('svg', { width, height, viewBox: `0 0 ${width} ${height}`, role: 'img', 'aria-label': `${this.label}: ${values.map(write).join(', ')}` },
         [0, top / 2, top].map(value => [

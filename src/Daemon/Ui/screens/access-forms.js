@@ -3,6 +3,7 @@ import { h } from '../core/view.js';
 import { templateVariable } from '../core/access.js';
 import { call } from '../core/api.js';
 import { link } from '../core/place.js';
+import { dateTime } from '../core/words.js';
 import { facts } from '../parts/checks.js';
 import { picks } from '../parts/pick-list.js';
 import { diff } from '../parts/text-diff.js';
@@ -50,8 +51,8 @@ const ids = all => (all ?? []).map(({ ID }) => ({ ID }));
 export const forms = {
   tokens: {
     view: (dc, item) => facts([
-      ['Accessor ID', item.AccessorID], ...linked(dc, item), ['Valid in', item.Local ? `${dc} only` : 'all datacenters'], ['Created', new Date(item.CreateTime).toLocaleString()],
-      ['Expires', item.ExpirationTime && new Date(item.ExpirationTime).toLocaleString()], ['Auth method', item.AuthMethod && h('a', { href: link(dc, 'acls', 'auth-methods', item.AuthMethod) }, item.AuthMethod)]]),
+      ['Accessor ID', item.AccessorID], ...linked(dc, item), ['Valid in', item.Local ? `${dc} only` : 'all datacenters'], ['Created', dateTime(item.CreateTime)],
+      ['Expires', item.ExpirationTime && dateTime(item.ExpirationTime)], ['Auth method', item.AuthMethod && h('a', { href: link(dc, 'acls', 'auth-methods', item.AuthMethod) }, item.AuthMethod)]]),
     edit: (dc, item, names, set, isNew) => [
       field('Description', item.Description, Description => set({ Description })),
       grantFields(dc, item, names, set, true),

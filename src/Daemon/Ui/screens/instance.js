@@ -2,6 +2,7 @@
 import { h, render } from '../core/view.js';
 import { call, path } from '../core/api.js';
 import { changed } from '../core/changes.js';
+import { currentPeer, withPeer } from '../core/imports.js';
 import { outageTimes } from '../core/outages.js';
 import { onPulse } from '../core/pulse.js';
 import { onRights, writing } from '../core/rights.js';
@@ -15,7 +16,7 @@ import { sign } from '../parts/health.js';
 import { notice } from '../parts/notice.js';
 
 export function show(host, { dc, signal, names }) {
-  const [, , name, , node, id] = names;
+  const [, , name, , node, id] = names, peer = currentPeer(), serviceLink = withPeer(link(dc, 'services', name), peer);
   let part = names[6];
   let item = null, proxies = [], fault = null, found = false;
   const turn = turns(), outages = outageTimes({ dc, signal, draw, query: { node } });
@@ -23,14 +24,14 @@ export function show(host, { dc, signal, names }) {
   function draw() {
     if (!item) {
       return render(host, fault ? notice(fault.kind, fault.message, { needs: `service:read on "${name}"` }) : !found ? notice('loading')
-        : notice('missing', `${id} on ${node}`, { title: 'No such instance', help: 'It may have been removed.', action: h('a', { href: link(dc, 'services', name) }, `All instances of ${name}`) }));
+        : notice('missing', `${id} on ${node}`, { title: 'No such instance', help: 'It may have been removed.', action: h('a', { href: serviceLink }, `All instances of ${name}`) }));
     }
     const { Service: service, Checks: checks } = item;
     const proxy = service.Kind === 'connect-proxy' ? service.Proxy : proxies.find(other => other.Node === node && other.ServiceProxy?.DestinationServiceID === id)?.ServiceProxy;
     const exposed = proxy?.Expose?.Paths ?? [], upstreams = proxy?.Upstreams ?? [];
     render(host, h('div', { class: 'page' },
       h('header', { class: 'thing' },
-        h('p', { class: 'soft' }, h('a', { href: link(dc, 'services', name) }, name), ' on ', h('a', { href: link(dc, 'nodes', node) }, node)),
+        h('p', { class: 'soft' }, h('a', { href: serviceLink }, name), ' on ', peer ? `${node}, imported from ${peer}` : h('a', { href: link(dc, 'nodes', node) }, node)),
         h('h1', {}, sign(stateOf(checks)), id || name)),
       h('section', { id: 'health-checks' }, h('h2', {}, 'Checks'), checks.length ? checkList(checks, outages) : h('p', { class: 'soft' }, 'No health checks, so the status is unknown.')),
       h('section', { id: 'addresses' }, h('h2', {}, 'Address'), facts([['Address', addressOf(item)],
@@ -39,7 +40,7 @@ export function show(host, { dc, signal, names }) {
       Object.keys(service.Meta ?? {}).length > 0 && h('section', { id: 'metadata' }, h('h2', {}, 'Metadata'), facts(Object.entries(service.Meta))),
       upstreams.length > 0 && h('section', { id: 'upstreams' }, h('h2', {}, 'Upstreams'), facts(upstreams.map(up => [up.DestinationName, `at ${up.LocalBindAddress || '127.0.0.1'}:${up.LocalBindPort}`]))),
       exposed.length > 0 && h('section', { id: 'exposed-paths' }, h('h2', {}, 'Exposed paths'), facts(exposed.map(each => [each.Path, `port ${each.ListenerPort}, to ${each.LocalPathPort}`]))),
-      h('section', {}, h('h2', {}, 'Removal'), removal())));
+      !peer && h('section', {}, h('h2', {}, 'Removal'), removal())));
     // Scroll only once, so that later updates do not move the viewport.
     if (part) document.getElementById(part)?.scrollIntoView();
     part = '';
@@ -84,11 +85,12 @@ export function show(host, { dc, signal, names }) {
   onPulse(draw, signal);
   onRights(draw, signal);
   watch(`health/service/${path(name)}`, {
-    query: { dc }, signal,
+    query: { dc, peer }, signal,
     async onData(data) {
       item = data.find(each => each.Node.Node === node && each.Service.ID === id) ?? null;
       found = true;
       draw();
+      if (peer) return;
       outages.refresh(item?.Checks.some(check => check.Status !== 'passing'));
       if (!item || item.Service.Kind) return;
       const counts = turn(), now = (await call(`catalog/connect/${path(name)}`, { query: { dc }, signal }).catch(() => null))?.data ?? [];

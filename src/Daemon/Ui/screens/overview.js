@@ -11,7 +11,7 @@ import { onPulse } from '../core/pulse.js';
 import { may, onRights } from '../core/rights.js';
 import { healthOf } from '../core/service-health.js';
 import { token } from '../core/session.js';
-import { bytes, count, duration, list, many, short, since, time } from '../core/words.js';
+import { bytes, count, dateTime, duration, list, many, short, since, time } from '../core/words.js';
 import { sign } from '../parts/health.js';
 import { notice } from '../parts/notice.js';
 import { signInForm } from '../parts/sign-in-form.js';
@@ -167,7 +167,7 @@ function serverTable(servers) {
       h('td', {}, server.isLeader ? h('b', {}, 'leader') : server.role),
       h('td', {}, replication(server)),
       h('td', {}, server.contact === null ? '–' : duration(server.contact)),
-      h('td', {}, server.product ?? '–')))));
+      h('td', { title: server.product }, server.product ?? '–')))));
 }
 
 function replicationTable(rules) {
@@ -192,7 +192,7 @@ function peeringTable(peerings) {
     h('td', {}, peering.State.toLowerCase(), problemsOf(peering).slice(0, mostListed.findings).map(problem => h('div', { class: 'soft' }, problem))),
     h('td', {}, count(peering.ImportedServices)),
     h('td', {}, count(peering.ExportedServices)),
-    h('td', {}, peering.LastError || 'none', peering.LastErrorTime && h('div', { class: 'soft' }, new Date(peering.LastErrorTime).toLocaleString())));
+    h('td', {}, peering.LastError || 'none', peering.LastErrorTime && h('div', { class: 'soft' }, dateTime(peering.LastErrorTime))));
   return h('table', { class: 'peerings' },
     h('thead', {}, h('tr', {}, ['Peer', 'State', 'Imported services', 'Exported services', 'Last error'].map(title => h('th', { scope: 'col' }, title)))),
     h('tbody', {}, peerings.map(row)));

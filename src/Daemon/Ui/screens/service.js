@@ -1,6 +1,7 @@
 // One service: its instances, their failing checks, and its service mesh tabs.
 import { h, render } from '../core/view.js';
 import { path, settings } from '../core/api.js';
+import { currentPeer, withPeer } from '../core/imports.js';
 import { outageTimes } from '../core/outages.js';
 import { causeOf, healthyCount, statusNames, summarize } from '../core/service-health.js';
 import { watch } from '../core/watch.js';
@@ -30,13 +31,13 @@ const parts = {
 };
 
 export function show(host, { dc, signal, names, before }) {
-  const name = names[2];
+  const name = names[2], peer = currentPeer();
   let all = null, summary = null, fault = null, open = null, part = null, leaving = new AbortController();
   const filter = filtered({ title: name, one: 'instance', hint: 'Search by ID, node or tag', draw, signal });
   const outages = outageTimes({ dc, signal, draw, query: { service: name } });
 
   const kind = () => all[0]?.Service.Kind ?? '';
-  const others = () => parts[kind()] ?? {};
+  const others = () => (!peer && parts[kind()]) || {};
   const chosen = () => Object.hasOwn(others(), open) ? others()[open][1] : null;
 
   function draw() {
@@ -46,6 +47,7 @@ export function show(host, { dc, signal, names, before }) {
     render(host, part ? h('header', { key: 'head', class: 'head' }, h('h1', {}, name)) : filter.head(all),
       h('p', { class: 'below-head' },
         !part && health(),
+        peer && h('span', { class: 'soft' }, `imported from ${peer}`),
         kind() && h('span', { class: 'soft' }, kind()),
         tags.map(tag => h('span', { class: 'tag' }, tag)),
         settings.dashboards.service && h('a', { href: dashboard(settings.dashboards.service), target: '_blank', rel: 'noreferrer' }, 'Dashboard')),
@@ -74,7 +76,7 @@ export function show(host, { dc, signal, names, before }) {
     const shown = filter.select(all);
     return shown.length
       ? [columns('instances', '', 'Instance', 'Node', 'Address', 'Checks'),
-        h('row-list', { key: 'instances', class: 'instances', 'aria-label': 'Instances', items: shown, keyOf: item => item.key, link: item => link(dc, 'services', name, 'instances', item.Node.Node, item.Service.ID), row, chosen: before, stamp: outages.version }),
+        h('row-list', { key: 'instances', class: 'instances', 'aria-label': 'Instances', items: shown, keyOf: item => item.key, link: item => withPeer(link(dc, 'services', name, 'instances', item.Node.Node, item.Service.ID), peer), row, chosen: before, stamp: outages.version }),
         failingChecks(shown)]
       : empty('No instance matches');
   }
@@ -97,20 +99,20 @@ export function show(host, { dc, signal, names, before }) {
     draw();
     if (part) return;
     watch(`health/service/${path(name)}`, {
-      query: { dc }, signal: mine,
+      query: { dc, peer }, signal: mine,
       onData(data) {
         all = data.map(item => ({ ...item, key: `${item.Node.Node}/${item.Service.ID}`, state: stateOf(item.Checks), sought: [item.Service.ID, item.Node.Node, addressOf(item), ...(item.Service.Tags ?? [])].join(' ').toLowerCase() }));
         summary = summarize(data);
         fault = null;
         if (chosen()) return follow();
         draw();
-        outages.refresh(summary.ChecksCritical || summary.ChecksWarning);
+        outages.refresh(!peer && (summary.ChecksCritical || summary.ChecksWarning));
       },
       onFault(now) { if (!all) { fault = now; draw(); } },
     });
   }
 
-  onMove(() => here().names[1] === 'services' && here().names[2] === name && move(), signal);
+  onMove(() => here().names[1] === 'services' && here().names[2] === name && currentPeer() === peer && move(), signal);
   open = here().names[3];
   follow();
 }

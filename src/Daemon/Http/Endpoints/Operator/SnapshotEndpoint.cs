@@ -50,7 +50,7 @@ internal sealed class SnapshotEndpoint(ISnapshots snapshots)
         var skipped = new StringBuilder();
         foreach (string line in result.Value)
         {
-            if (line.StartsWith(StateFeature.RaisedPrefix, StringComparison.Ordinal)) exchange.Warn(line);
+            if (line.StartsWith(StateFeature.RaisedPrefix, StringComparison.Ordinal)) exchange.WarnOfStateLevel(line);
             else skipped.Append(line).Append('\n');
         }
 
