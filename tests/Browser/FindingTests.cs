@@ -41,26 +41,6 @@ public sealed class FindingTests(Stage stage)
     }
 
     [BrowserFact]
-    public async Task Suggested_curl_has_the_address_of_the_request_and_a_token()
-    {
-        const string Config = """{"api_version":"1.21","acl":{"enabled":true,"tokens":{"initial_management":"root"}}}""";
-        using Agent agent = await Agent.StartAsync(new AgentOptions { Config = Config, Flags = [$"-grpc-tls-port={Ports.Free()}"] });
-        await Until.True(async () => (await agent.Api.Post("/v1/peering/token?token=root", """{"PeerName":"west"}""")).Status == 200);
-        AgentResponse token = await agent.Api.Post("/v1/peering/token?token=root", """{"PeerName":"west"}""");
-        using Agent west = await Agent.StartAsync(new AgentOptions { Config = Config, Flags = [$"-grpc-tls-port={Ports.Free()}"] });
-        string establish = JsonSerializer.Serialize(new { PeerName = "east", PeeringToken = token.Json.GetProperty("PeeringToken") });
-        await Until.True(async () => (await west.Api.Post("/v1/peering/establish?token=root", establish)).Status == 200);
-        await Until.True(async () => (await west.Api.Get("/v1/peering/east?token=root")).Text.Contains("ACTIVE", StringComparison.Ordinal));
-
-        await agent.KillAsync();
-
-        string expected = $"curl -H \"X-Consul-Token: $CONSUL_HTTP_TOKEN\" 'http://{west.HttpAddress}/v1/operator/peering-health?pretty'";
-        await Until.True(async () => (await west.Api.Get("/v1/internal/ui/findings?token=root")).Json.GetProperty("Findings").EnumerateArray()
-            .Any(finding => finding.GetProperty("Remedy").GetString() == expected));
-        Assert.DoesNotContain("exported-services", west.Output.Text, StringComparison.Ordinal);
-    }
-
-    [BrowserFact]
     public async Task Many_findings_are_cut_short_and_shown_as_text()
     {
         var finding = new { Area = "certificates", Severity = "critical", Message = $"of {Stage.Markup}", Remedy = Stage.Markup };

@@ -27,7 +27,8 @@ internal sealed class FindingsEndpoint(RouteTable routes, AgentAuthorization aut
         var diagnosis = new Diagnosis(s_areas);
 
         // A remedy names the token's variable, so any value will do.
-        var caller = new ClientSettings { Address = exchange.Origin, Datacenter = datacenter, Token = authorization.IsEnabled ? "set" : "" };
+        string token = authorization.IsEnabled ? "set" : "";
+        var caller = new ClientSettings { Address = exchange.Origin, Datacenter = datacenter, Token = token };
         var remedies = new Remedies("consul-fast", [], caller);
         await new DoctorChecks(new DoctorClient(GetAsync, datacenter, time, exchange.Aborted), diagnosis, remedies).RunAsync();
         exchange.Json(diagnosis.ToReport(), RecordJson.Write);

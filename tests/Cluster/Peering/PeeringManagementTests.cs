@@ -67,6 +67,9 @@ public sealed class PeeringManagementTests
         cluster.Network.Partition(east.Agent);
         await cluster.UntilAsync(async () => await west.ReadStateAsync() == "FAILING", "the heartbeat timeout", TimeSpan.FromMinutes(3));
         JsonAssert.Includes(new[] { new { Healthy = true, Problem = "the connection was lost" } }, await west.ReadAsync(HealthPath));
+        Assert.Equal(
+            $"curl -H \"X-Consul-Token: $CONSUL_HTTP_TOKEN\" 'http://{west.Agent.Address}:8500{HealthPath}?pretty='",
+            $"{(await west.ReadAsync("/v1/internal/ui/findings"))["Findings"]![0]!["Remedy"]}");
         await UntilGaugeAsync(west, "healthy", "0");
         await UntilGaugeAsync(east, "healthy", "0");
         await east.WriteAsync("DELETE", "/v1/peering/west");

@@ -111,6 +111,7 @@ public sealed class MethodDeclarationTests
         Internal.PeeringHealth Leader rate:Read
         Internal.PeeringList Read rate:Read queues
         Internal.PeeringRead Read rate:Read queues
+        Internal.PeeringResume Leader rate:Write write audited queues
         Internal.ResolvedExportedServices Read rate:Read queues
         Internal.ServiceBriefs Read rate:Read queues
         Internal.ServiceDump Read rate:Read queues

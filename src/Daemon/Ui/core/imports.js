@@ -16,8 +16,11 @@ export async function watchImports({ dc, signal, onData }) {
     try {
       const peers = (await read('operator/peering-health')).filter(peering => peering.ImportedServices > 0).map(peering => peering.Name);
       const found = [];
-      for (const peer of peers) found.push(...(await read('internal/ui/services', { peer, summary: '', stale: '' })).map(service => ({ ...service, PeerName: peer })));
-      onData(found);
+      for (const peer of peers) {
+        const services = await read('internal/ui/services', { peer, summary: '', stale: '' });
+        found.push(services.map(service => ({ ...service, PeerName: peer })));
+      }
+      onData(found.flat());
     } catch (error) {
       if (!error.kind && !signal.aborted) throw error;
       // The local list reports an outage, and the last imports stay beside it.

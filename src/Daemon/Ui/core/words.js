@@ -19,11 +19,13 @@ export const time = ms => ms < 1 ? 'under 1\u00a0ms' : ms < 1000 ? `${Math.round
 /** Formats a local time in ISO 8601 order: "2027-02-21 14:05:09". */
 export const dateTime = at => new Date(new Date(at) - new Date(at).getTimezoneOffset() * 60_000).toISOString().replace('T', ' ').slice(0, -5);
 
-/** Formats a time of day, with the date unless it is today. Only the style `medium` has seconds. */
-export function clock(at, style = 'short') {
-  const [date, timeOfDay] = dateTime(at).split(' '), shown = style === 'medium' ? timeOfDay : timeOfDay.slice(0, 5);
-  return dateTime(Date.now()).startsWith(date) ? shown : `${date} ${shown}`;
-}
+const dateOf = at => dateTime(at).split(' ')[0];
+
+/** Only the style `medium` has seconds. */
+export const timeOfDay = (at, style = 'short') => dateTime(at).slice(-8, style === 'medium' ? undefined : -3);
+
+/** Formats a time of day, with the date unless it is today. */
+export const clock = (at, style) => `${dateOf(at) === dateOf(Date.now()) ? '' : `${dateOf(at)} `}${timeOfDay(at, style)}`;
 
 /** Formats the start of a failure: "since 14:05", "since before 14:05", or nothing if the start is unknown. Upper bounds are rounded up. */
 export const since = start => !start ? '' : start.beganEarlier ? `since before ${clock(Math.ceil(start.time / 1000) * 1000, 'medium')}` : `since ${clock(start.time)}`;

@@ -1,5 +1,6 @@
 // A time series chart with a value axis from zero and a time axis. Missing samples leave a gap.
 import { h, render } from '../core/view.js';
+import { timeOfDay } from '../core/words.js';
 
 const height = 116, margin = { left: 64, right: 4, top: 8, bottom: 22 };
 
@@ -40,10 +41,10 @@ class LinePlot extends HTMLElement {
     const line = at => points.map((point, place) => point[at] === null ? '' : `${(points[place - 1]?.[at] ?? null) === null ? 'M' : 'L'}${Math.round(x(point[0]) * 4) / 4} ${Math.round(y(point[at]) * 4) / 4}`).join('');
     const near = pointer === undefined ? points.at(-1) : points.reduce((best, point) => Math.abs(x(point[0]) - pointer) < Math.abs(x(best[0]) - pointer) ? point : best);
     const values = near.slice(1), write = value => value === null ? '–' : this.write(value);
-    const clock = time => new Date(time).toLocaleTimeString([], { timeStyle: end - start < 300_000 ? 'medium' : 'short' });
+    const tick = time => timeOfDay(time, end - start < 300_000 ? 'medium' : 'short');
     const timeTicks = [[start, 'start'], ...width > 360 ? [[(start + end) / 2, 'middle']] : [], [end, 'end']];
     render(this,
-      h('p', { class: 'caption' }, h('span', {}, this.label), pointer !== undefined && h('small', {}, clock(near[0], 'medium')),
+      h('p', { class: 'caption' }, h('span', {}, this.label), pointer !== undefined && h('small', {}, timeOfDay(near[0], 'medium')),
         values.map((value, at) => h('b', { class: at ? 'second' : null }, this.names[at] && h('small', {}, this.names[at]), write(value)))),
       h('svg', { width, height, viewBox: `0 0 ${width} ${height}`, role: 'img', 'aria-label': `${this.label}: ${values.map(write).join(', ')}` },
         [0, top / 2, top].map(value => [
@@ -51,7 +52,7 @@ class LinePlot extends HTMLElement {
           h('text', { class: 'value-tick', x: margin.left - 8, y: y(value) + 4, 'text-anchor': 'end' }, value ? write(value) : '0')]),
         timeTicks.map(([time, anchor]) => [
           h('path', { class: 'axis', d: `M${Math.round(x(time)) + 0.5} ${y(0)}v4` }),
-          h('text', { class: 'time-tick', x: x(time), y: height - 4, 'text-anchor': anchor }, clock(time))]),
+          h('text', { class: 'time-tick', x: x(time), y: height - 4, 'text-anchor': anchor }, tick(time))]),
         values.map((_, at) => h('path', { class: at ? 'line second' : 'line', d: line(at + 1) })),
         values.map((value, at) => value !== null && h('circle', { cx: x(near[0]), cy: y(value), r: at ? 2 : 2.5 }))));
   }
