@@ -20,7 +20,7 @@ public sealed partial class DocumentTests
     [InlineData("CHANGELOG.md")]
     [InlineData("LICENSE")]
     [InlineData("docs/internals/architecture.md")]
-    [InlineData("docs/internals/divergence.md")]
+    [InlineData("docs/reference/compatibility.md")]
     [InlineData("docs/internals/adding-an-endpoint.md")]
     public void The_documents_exist(string path) => Assert.True(File.Exists(Path.Combine(Repository.Root, path)), path);
 

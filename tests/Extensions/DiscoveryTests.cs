@@ -202,6 +202,27 @@ public sealed class DiscoveryTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public async Task Poll_avoids_a_cache_that_hangs()
+    {
+        await using ScriptedAgent agent = await ScriptedAgent.StartAsync();
+        var time = new FakeTimeProvider();
+        using var client = new AgentClient(() => new() { Address = agent.Address }, time);
+        using var log = new LogRecorder();
+        using var watch = new ServiceWatch(client, "web", new(), new ConnectionBudget(streamsMax: 0), log);
+        watch.Start();
+        Assert.Equal("GET /v1/health/service/web?&cached", (await agent.AcceptAsync()).Target);
+
+        time.Advance(ListQuery.CacheTimeout);
+        ScriptedAgent.Exchange retry = await agent.AcceptAsync();
+        await retry.RespondAsync(200, """[{"Node":{"Node":"n","Address":"192.0.2.1"},"Service":{"ID":"one","Port":80}}]""", ("X-Consul-Index", "1"));
+
+        Assert.Equal("192.0.2.1", Assert.Single((await watch.GetResultAsync(default)).Instances).Host);
+        Task<ScriptedAgent.Exchange> next = agent.AcceptAsync();
+        await time.AdvanceUntil(TimeSpan.FromMilliseconds(50), () => next.IsCompleted);
+        Assert.All([retry, await next], static poll => Assert.Equal("GET /v1/health/service/web?", poll.Target));
+    }
+
+    [Fact]
     public async Task Unused_service_frees_its_slot()
     {
         await using TestAgent agent = await TestAgents.StartAsync();

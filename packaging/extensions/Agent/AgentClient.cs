@@ -76,7 +76,10 @@ internal sealed class AgentClient : IDisposable
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            throw new ConsulAgentException($"{failure}: the agent did not respond within {limit.TotalSeconds:0.#} s.");
+            throw new ConsulAgentException($"{failure}: the agent did not respond within {limit.TotalSeconds:0.#} s.")
+            {
+                IsTimeout = true,
+            };
         }
         catch (Exception ex) when (ex is HttpRequestException or IOException)
         {

@@ -11,4 +11,6 @@ public sealed class ConsulAgentException(string message, HttpStatusCode? statusC
 
     /// <summary>Whether the same request may succeed later without an operator's help.</summary>
     internal bool IsTransient => (int?)StatusCode is null or 429 or 500 or > 501;
+
+    internal bool IsTimeout { get; init; }
 }

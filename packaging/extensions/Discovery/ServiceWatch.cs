@@ -8,6 +8,7 @@ internal sealed class ServiceWatch(AgentClient agent, string name, ConsulDiscove
     : StreamWatch(agent, CreatePath(name, options), $"the service \"{name}\"", logger)
 {
     internal static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2), HostPollInterval = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan s_cacheRetryInterval = TimeSpan.FromMinutes(1);
 
     private readonly Dictionary<(string Node, string Id), InstanceEndpoints> _healthy = [];
     private readonly string _name = name;
@@ -15,6 +16,7 @@ internal sealed class ServiceWatch(AgentClient agent, string name, ConsulDiscove
     private volatile Result _current = new([]);
     private volatile bool _hasHadInstances;
     private int _hasWarned;
+    private long? _cacheTimedOutAt;
 
     public Result Current => _current;
 
@@ -50,7 +52,7 @@ internal sealed class ServiceWatch(AgentClient agent, string name, ConsulDiscove
     protected override async Task<bool> TryPollAsync(ListQuery query, CancellationToken cancellation)
     {
         if (!IsProbablyHost && budget.TryTakeStream(this, cancellation)) return false;
-        HandleList(await budget.PollAsync(query, isCached: !IsProbablyHost, cancellation).ConfigureAwait(false));
+        HandleList(await PollAsync(query, cancellation).ConfigureAwait(false));
         if (IsProbablyHost || !budget.TryTakeStream(this, cancellation))
             await Task.Delay(IsProbablyHost ? HostPollInterval : PollInterval, _time, cancellation).ConfigureAwait(false);
         return true;
@@ -81,6 +83,24 @@ internal sealed class ServiceWatch(AgentClient agent, string name, ConsulDiscove
         string text = string.Join('&', parameters.Where(static parameter => !string.IsNullOrEmpty(parameter.Value))
             .Select(static parameter => $"{parameter.Name}={Uri.EscapeDataString(parameter.Value!)}"));
         return $"health/service/{AgentClient.Escape(name)}?{text}";
+    }
+
+    /// <summary>Avoids the agent's cache for a while after a timeout, because a hanging poll delays those of other services.</summary>
+    private async Task<byte[]> PollAsync(ListQuery query, CancellationToken cancellation)
+    {
+        if (!IsProbablyHost && (_cacheTimedOutAt is not { } at || _time.GetElapsedTime(at) > s_cacheRetryInterval))
+        {
+            try
+            {
+                return await budget.PollAsync(query, isCached: true, cancellation).ConfigureAwait(false);
+            }
+            catch (ConsulAgentException ex) when (ex.IsTimeout)
+            {
+                _cacheTimedOutAt = _time.GetTimestamp();
+            }
+        }
+
+        return await budget.PollAsync(query, isCached: false, cancellation).ConfigureAwait(false);
     }
 
     private void Replace(HealthInstance[] instances)

@@ -12,6 +12,9 @@ internal sealed class ListQuery(AgentClient agent, string path)
     /// <summary>Short enough that a new token takes effect as soon as on a stream.</summary>
     private static readonly TimeSpan s_wait = TimeSpan.FromSeconds(20);
 
+    /// <summary>A Consul agent's cache can hang for a service that was first read while the agent had no server.</summary>
+    internal static readonly TimeSpan CacheTimeout = TimeSpan.FromSeconds(2);
+
     private ulong _index;
     private string? _token;
 
@@ -29,7 +32,7 @@ internal sealed class ListQuery(AgentClient agent, string path)
     public Task<byte[]> PollAsync(bool isCached, CancellationToken cancellation)
     {
         _token = null;
-        return ReadAsync(isCached ? "&cached" : "", timeout: null, cancellation);
+        return ReadAsync(isCached ? "&cached" : "", isCached ? CacheTimeout : null, cancellation);
     }
 
     private async Task<byte[]> ReadAsync(string parameters, TimeSpan? timeout, CancellationToken cancellation)

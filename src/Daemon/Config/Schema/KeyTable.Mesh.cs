@@ -42,7 +42,7 @@ internal static partial class KeyTable
         new("auto_config.authorization.static.jwks_url", KeyType.String,
             Description: "The URL of a JSON Web Key Set that contains the signing keys."),
         new("auto_config.authorization.static.jwt_supported_algs", KeyType.StringList, ComputedDefault: "`RS256`",
-            Description: "The signing algorithms accepted with OIDC discovery."),
+            Description: "The signing algorithms that are accepted."),
         new("auto_config.authorization.static.jwt_validation_pub_keys", KeyType.StringList,
             Description: "The PEM-encoded public keys that verify token signatures."),
         new("auto_config.authorization.static.list_claim_mappings", KeyType.StringMap,
@@ -74,7 +74,7 @@ internal static partial class KeyTable
             Description: "Config entries that the leader creates if they do not exist."),
         new("connect", KeyType.Block, Description: "Service mesh (Connect) settings."),
         new("connect.ca_config", KeyType.FreeMap,
-            Description: "CA provider settings, such as `leaf_cert_ttl`, `root_cert_ttl` and [those for Vault](../reference/vault-ca.md). "
+            Description: "CA provider settings, such as `leaf_cert_ttl`, `root_cert_ttl` and [those for Vault](../operate/vault-ca.md#settings). "
                 + "Only a new cluster stores them; if they differ later, the leader logs a warning."),
         new("connect.ca_provider", KeyType.String, Default: "consul", Description: "The CA provider: `consul` or `vault`."),
         new("connect.enable_mesh_gateway_wan_federation", KeyType.Bool, KeyEffect.MissingGuard),
