@@ -50,13 +50,11 @@ def ratios(results, groups):
 
 
 def set_rows(results, name):
-    yield ["Workload", "CPU", "per second", "Consul: CPU", "per second", "times cheaper"]
+    yield ["Workload", "Consul.Fast", "Consul", "times cheaper"]
     for workloads in SETS[name].values():
         for key, workload in workloads.items():
             if result := results["workloads"].get(key):
-                ours, consul = result["ours"], result["consul"]
-                yield [workload.description, duration(ours), thousands(ours["per_second"]),
-                       duration(consul), thousands(consul["per_second"]), f"{result['ratio']:.1f}"]
+                yield [workload.description, duration(result["ours"]), duration(result["consul"]), f"{result['ratio']:.1f}"]
             elif key in results["workloads"]:
                 yield [workload.description, "failed"]
 

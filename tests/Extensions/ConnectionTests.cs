@@ -61,6 +61,14 @@ public sealed class ConnectionTests : IDisposable
     }
 
     [Fact]
+    public void Timeout_comes_from_the_configuration_unless_it_is_set()
+    {
+        Assert.Equal(2, Resolve(new(), "", "Consul:Timeout=00:00:02").Timeout.TotalSeconds);
+        Assert.Equal(30, Resolve(new() { Timeout = TimeSpan.FromSeconds(30) }, "", "Consul:Timeout=00:00:02").Timeout.TotalSeconds);
+        Assert.Throws<InvalidOperationException>(() => Resolve(new(), "", "Consul:Timeout=soon"));
+    }
+
+    [Fact]
     public void Unusable_token_is_an_error_that_does_not_quote_it()
     {
         var malformed = Assert.Throws<ConsulAgentException>(() => Resolve(new() { Token = "secret\nsecond line" }, "").ReadToken());

@@ -176,6 +176,10 @@ public sealed class RegistrationTests
         Assert.Equal(expected, string.Join(' ', Define(urls, new()).Meta.Select(static pair => $"{pair.Key}={pair.Value}")));
 
     [Fact]
+    public void Endpoint_that_is_named_after_its_scheme_is_the_default() =>
+        Assert.Equal(80, ServiceDefinition.SelectListeners(new(), [new("http", null, 81, "Admin"), new("http", null, 80, "Http")])[0].Port);
+
+    [Fact]
     public async Task Instances_with_one_port_stay_apart()
     {
         await using TestAgent agent = await TestAgents.StartAsync();

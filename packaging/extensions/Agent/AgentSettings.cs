@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 
 namespace Consul.Fast.Extensions;
@@ -13,9 +14,11 @@ internal sealed class AgentSettings
     /// <exception cref="InvalidOperationException">A setting is invalid.</exception>
     public AgentSettings(ConsulAgentOptions options, AgentVariables variables)
     {
-        Timeout = options.Timeout > TimeSpan.Zero && options.Timeout <= TimeSpan.FromDays(1)
-            ? options.Timeout
-            : throw new InvalidOperationException("ConsulAgentOptions.Timeout must be positive, and at most one day.");
+        Timeout = options.Timeout;
+        if (options.ExplicitTimeout is null && variables.GetSetting(nameof(options.Timeout)) is { } text)
+            Timeout = TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out TimeSpan configured) ? configured : TimeSpan.Zero;
+        if (Timeout <= TimeSpan.Zero || Timeout > TimeSpan.FromDays(1))
+            throw new InvalidOperationException("ConsulAgentOptions.Timeout must be positive and at most one day, such as 00:00:30.");
         (string? Token, string? File)[] credentials =
         [
             (options.Token, options.TokenFile),
@@ -114,6 +117,6 @@ internal sealed class AgentSettings
         return Uri.TryCreate(address, UriKind.Absolute, out Uri? uri) && uri is { Scheme: "http" or "https", UserInfo: "", Query: "" }
             ? uri
             : throw new InvalidOperationException(
-                "The agent's address (CONSUL_HTTP_ADDR) must be host:port, http://host:port, https://host:port or unix:///path.");
+                "The agent's address (CONSUL_HTTP_ADDR or Consul:Address) must be host:port, an HTTP or HTTPS URL, or unix:///path.");
     }
 }

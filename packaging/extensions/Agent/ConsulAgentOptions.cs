@@ -49,5 +49,12 @@ public sealed class ConsulAgentOptions
     /// <summary>
     /// How long to wait for a response, and for a stream's first result. Also limits the retries of a write. The default is 30 seconds.
     /// </summary>
-    public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(30);
+    public TimeSpan Timeout
+    {
+        get => ExplicitTimeout ?? TimeSpan.FromSeconds(30);
+        set => ExplicitTimeout = value;
+    }
+
+    /// <summary>Null if the application has not set <see cref="Timeout"/>, so that the configuration may.</summary>
+    internal TimeSpan? ExplicitTimeout { get; private set; }
 }

@@ -13,7 +13,10 @@ internal sealed record ServiceDefinition(
     public static Listener[] SelectListeners(ConsulRegistrationOptions options, IEnumerable<Listener> all)
     {
         Listener[] listeners =
-            [.. all.Where(each => each.Port == (options.Port ?? each.Port)).OrderBy(static each => each.Scheme != Uri.UriSchemeHttp)];
+        [
+            .. all.Where(each => each.Port == (options.Port ?? each.Port)).OrderBy(static each => each.Scheme != Uri.UriSchemeHttp)
+                .ThenBy(static each => each.Name?.ToUpperInvariant() is not (null or "HTTP" or "HTTPS" or "DEFAULT")),
+        ];
         return [.. listeners.Where(each => each.Address is null || each.Address.Equals(listeners[0].Address))];
     }
 

@@ -17,6 +17,9 @@ internal sealed class ServiceRegistrar(
     /// <summary>How long an unresponsive agent may delay the shutdown.</summary>
     internal static readonly TimeSpan DeregistrationTimeout = TimeSpan.FromSeconds(5);
 
+    /// <summary>Short, because the instance is critical from the agent's return until the next update if its TTL has expired.</summary>
+    private static readonly TimeSpan s_reconnectInterval = TimeSpan.FromMilliseconds(500);
+
     private readonly CancellationTokenSource _stopping = new();
 
     /// <summary>Cancels requests. A shutdown first waits for them, so that no registration arrives after the deregistration.</summary>
@@ -97,7 +100,8 @@ internal sealed class ServiceRegistrar(
                 if (ex.Message != lastCause) logger.RegistrationFailed(_service?.Id ?? name, ex.Message);
                 // The agent may have lost the instance, whatever the error says.
                 (isRegistered, lastCause) = (false, ex.Message);
-                delay = TimeSpan.FromTicks(Math.Min(Backoff.GetDelay(++failures).Ticks, delay.Ticks));
+                TimeSpan backoff = ex.InnerException is HttpRequestException ? s_reconnectInterval : Backoff.GetDelay(++failures);
+                if (backoff < delay) delay = backoff;
             }
 
             await Task.Delay(delay, agent.Time, _stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

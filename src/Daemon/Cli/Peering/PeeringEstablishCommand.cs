@@ -34,6 +34,7 @@ internal sealed class PeeringEstablishCommand : PeeringCommand
     protected override async Task<int> RunAsync(ConsulClient client, CommandContext context)
     {
         if (_token.Value.Length == 0) return context.Fail("Missing the required -peering-token flag");
+        if (File.Exists(_token.Value)) return context.Fail("-peering-token names a file; put @ before its name");
         (string token, string? unread) = await TextInput.ReadStringAsync(_token.Value, context);
         if (unread is not null) return context.Fail($"Error reading the peering token: {HideToken(unread)}");
         var request = new PeeringEstablishRequest { PeerName = PeerName, PeeringToken = token.Trim(), Meta = ToMeta(_meta) };
@@ -45,6 +46,6 @@ internal sealed class PeeringEstablishCommand : PeeringCommand
     }
 
     /// <summary>A file error quotes the name after the @, which may be the token itself. Every token is JSON in Base64.</summary>
-    private string HideToken(string error) => _token.Value.Contains("eyJ", StringComparison.Ordinal)
+    private string HideToken(string error) => _token.Value == "@" || _token.Value.Contains("eyJ", StringComparison.Ordinal)
         ? "@ must be followed by a file name; pass the token itself without @" : error;
 }

@@ -74,7 +74,8 @@ internal static partial class KeyTable
             Description: "Config entries that the leader creates if they do not exist."),
         new("connect", KeyType.Block, Description: "Service mesh (Connect) settings."),
         new("connect.ca_config", KeyType.FreeMap,
-            Description: "CA provider settings, such as `leaf_cert_ttl`, `root_cert_ttl` and [those for Vault](../operate/vault-ca.md#settings). "
+            Description: "CA provider settings, such as `leaf_cert_ttl`, `root_cert_ttl` and "
+                + "[those for Vault](../operate/vault-ca.md#settings). "
                 + "Only a new cluster stores them; if they differ later, the leader logs a warning."),
         new("connect.ca_provider", KeyType.String, Default: "consul", Description: "The CA provider: `consul` or `vault`."),
         new("connect.enable_mesh_gateway_wan_federation", KeyType.Bool, KeyEffect.MissingGuard),

@@ -57,10 +57,11 @@ internal sealed class DeferredBootstrap : IAsyncDisposable
         }
 
         RestoreLog.Verified(server.Logger, path, snapshot.Checksum);
-        foreach (string warning in snapshot.Warnings) SnapshotLog.Downgraded(server.Logger, warning);
-        if (snapshot.UsesMesh && !server.Config.Connect.Enabled) SnapshotLog.Downgraded(server.Logger, SnapshotCompatibility.MeshDisabled);
+        foreach (string warning in snapshot.Warnings) SnapshotLog.RestoreWarning(server.Logger, warning);
+        if (snapshot.UsesMesh && !server.Config.Connect.Enabled)
+            SnapshotLog.RestoreWarning(server.Logger, SnapshotCompatibility.MeshDisabled);
         if (snapshot.UsesPeering && !server.Config.Connect.PeeringEnabled)
-            SnapshotLog.Downgraded(server.Logger, SnapshotCompatibility.PeeringDisabled);
+            SnapshotLog.RestoreWarning(server.Logger, SnapshotCompatibility.PeeringDisabled);
         return new DeferredBootstrap(server, snapshot);
     }
 

@@ -65,10 +65,20 @@ public sealed class PeeringCommandTests
     }
 
     [Fact]
-    public async Task Token_after_an_at_sign_is_not_printed()
+    public async Task File_without_an_at_sign_is_reported()
     {
         using var agent = new StubAgent();
-        CliRun run = await agent.Run("peering", "establish", "-name=east", "-peering-token=@eyJDQSI6c2VjcmV0");
+        CliRun run = await agent.Run("peering", "establish", "-name=east", $"-peering-token={typeof(StubAgent).Assembly.Location}");
+        Assert.Equal((1, "-peering-token names a file; put @ before its name\n"), (run.Exit, run.Error));
+    }
+
+    [Theory]
+    [InlineData("@")]
+    [InlineData("@eyJDQSI6c2VjcmV0")]
+    public async Task Token_after_an_at_sign_is_not_printed(string token)
+    {
+        using var agent = new StubAgent();
+        CliRun run = await agent.Run("peering", "establish", "-name=east", $"-peering-token={token}");
         Assert.Equal((1, "Error reading the peering token: @ must be followed by a file name; pass the token itself without @\n"), (run.Exit, run.Error));
     }
 

@@ -58,7 +58,7 @@ internal sealed class ConnectCaEndpoint(RpcServices services)
             await exchange.DecodeAsync("Request decode failed", "structs.CAConfiguration", RecordInput.CAConfiguration);
         if (!isRead) return;
         var request = new CARequest { Datacenter = exchange.Datacenter(), Configuration = configuration, Token = exchange.Token() };
-        RpcResult<bool> result = await services.CallAsync(ConnectCaMethods.ConfigurationSet, request);
+        RpcResult<bool> result = await services.WriteAsync(exchange, ConnectCaMethods.ConfigurationSet, request);
         if (result.Error is not { } error) exchange.Empty();
         else if (ConnectCaMethods.IsStateReadOnly(error))
             exchange.BadRequest("Provider State is read-only. It must be omitted or identical to the current value");

@@ -131,7 +131,7 @@ internal sealed class SnapshotService(
         {
             if (await server.Consensus.RestoreAsync(read.Meta, adopt?.Invoke(complete) ?? complete, cancellation) is { } error)
                 return RpcResult<IReadOnlyList<string>>.Fail(RestoreFailed + error);
-            foreach (string warning in ListWarnings()) SnapshotLog.Downgraded(logger, warning);
+            foreach (string warning in ListWarnings()) SnapshotLog.RestoreWarning(logger, warning);
             ServerLog.SnapshotRestored(logger, read.Meta.Id, read.Meta.Index);
             // The marker's commit proves that a quorum has the restored state. It is needed even if the caller has cancelled.
             var marker = new RestoreMarker(server.Store, new CommandProposer(server.Consensus));
