@@ -109,9 +109,11 @@ internal sealed class KeyringFile(string path, ILogger logger, TimeProvider time
     {
         while (Take() is { } keys)
         {
+            // A write that began before the shutdown gets one more attempt.
+            bool isLastAttempt = _stop.IsCancellationRequested;
             try
             {
-                if (await _writes.RunAsync(() => TryWrite(keys)).ConfigureAwait(false) || _stop.IsCancellationRequested) continue;
+                if (await _writes.RunAsync(() => TryWrite(keys)).ConfigureAwait(false) || isLastAttempt) continue;
             }
             catch
             {
