@@ -81,15 +81,20 @@ public sealed class TestAgent : IDisposable, IAsyncDisposable
             try
             {
                 await agent.LaunchAsync(cancellationToken).ConfigureAwait(false);
-                return agent;
+
+                // An agent whose gRPC port is taken starts without it.
+                if (attempt == AttemptsMax || !MentionsTakenPort(agent.Output)) return agent;
+                await agent.DisposeAsync().ConfigureAwait(false);
             }
             catch (Exception ex)
             {
                 await agent.DisposeAsync().ConfigureAwait(false);
-                bool isPortTaken = ex is InvalidOperationException && ex.Message.Contains("bind:", StringComparison.Ordinal);
-                if (attempt == AttemptsMax || !isPortTaken) throw;
+                if (attempt == AttemptsMax || ex is not InvalidOperationException || !MentionsTakenPort(ex.Message)) throw;
             }
         }
+
+        static bool MentionsTakenPort(string text) =>
+            text.Contains("bind:", StringComparison.Ordinal) || text.Contains("address already in use", StringComparison.OrdinalIgnoreCase);
     }
 
     /// <summary>Kills the agent, as in a crash, and retains its data. Does nothing if the agent is stopped.</summary>

@@ -46,7 +46,8 @@ public sealed class DemoTests
             $"(?s)Consul agent running!.*The HTTP API is at {url}\n[^\n]*The web UI is at {url}/ui/\n[^\n]*DNS is at 127.0.0.1:{agent.DnsPort}\n"
             + $"[^\n]*Try: consul-fast catalog services -http-addr={url}\n",
             agent.Output.Text);
-        Assert.DoesNotMatch(@"\[(WARN|ERROR)\]", agent.Output.Text);
+        // The agent inherits the variables that name the test peers, and warns of them.
+        Assert.DoesNotMatch(@"\[(WARN|ERROR)\](?! +agent: environment variable)", agent.Output.Text);
     }
 
     [Fact]
