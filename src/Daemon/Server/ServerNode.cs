@@ -364,7 +364,8 @@ internal sealed class ServerNode : IAgentRole
             server.Metrics, server.CreateLogger("agent.server.rpc"), routes.Requests);
         new AgentGrpcService(routes.Others, rpc.Queries, server.Tokens).AddTo(grpc.Internal);
         new LoginGrpcService(routes.Others, server.Datacenter).AddTo(grpc.Host.Public);
-        new DiscoveryGrpcService(server, new ReadyServers(server, network.Servers), routes.Requests).AddTo(grpc.Host.Public);
+        new DiscoveryGrpcService(server, new ReadyServers(server, network.Servers), new GrpcCallers(server, rpc.Gate), routes.Requests)
+            .AddTo(grpc.Host.Public);
         return grpc;
     }
 

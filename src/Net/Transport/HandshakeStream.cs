@@ -1,4 +1,5 @@
 using Consul.Fast.Net.Buffers;
+using Consul.Fast.Net.Tls;
 
 namespace Consul.Fast.Net.Transport;
 
@@ -10,15 +11,36 @@ internal sealed class HandshakeStream(Stream inner, AcceptedConnection accepted,
 {
     private bool _hasRead;
 
-    /// <summary>Whether the handshake has ended, after which reads go directly to the socket.</summary>
-    public bool IsHandshakeOver { get; set; }
+    /// <summary>After the handshake, reads go directly to the socket.</summary>
+    private bool _isHandshakeOver;
 
     public override bool CanRead => inner.CanRead;
 
     public override bool CanWrite => inner.CanWrite;
 
+    /// <summary>Runs a server's handshake in the queue. The caller may resume on one of its threads, and must leave it promptly.</summary>
+    public static async ValueTask<TlsOutcome> RunAsync(AcceptedConnection accepted, HandshakeQueue queue, Func<TlsHandshake> create)
+    {
+        try
+        {
+            // A silent peer takes no place in the queue, and no TLS state.
+            await accepted.PeekAsync();
+            TimeSpan left = accepted.SuspendDeadline();
+            if (!await queue.AdmitAsync()) return new TlsOutcome(null, null, "too many handshakes are waiting");
+            accepted.StartDeadline(left);
+            var transport = new HandshakeStream(accepted.Socket.OpenStream(forTls: true), accepted, queue);
+            TlsOutcome outcome = await create().RunAsync(transport, CancellationToken.None);
+            transport._isHandshakeOver = true;
+            return outcome;
+        }
+        catch (Exception ex) when (CloseReason.IsLoss(ex))
+        {
+            return new TlsOutcome(null, null, CloseReason.FromException(ex).Text);
+        }
+    }
+
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
-        IsHandshakeOver ? inner.ReadAsync(buffer, cancellationToken) : ReadInQueueAsync(buffer, cancellationToken);
+        _isHandshakeOver ? inner.ReadAsync(buffer, cancellationToken) : ReadInQueueAsync(buffer, cancellationToken);
 
     public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
         ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();

@@ -28,8 +28,6 @@ public sealed class ProtocolSwitch(
     /// <summary>The maximum unclassified connections with priority per source address, because clients may share a server's host.</summary>
     internal const int PriorityPerSourceMax = 16;
 
-    private const int WaitingHandshakesMax = 16_384;
-
     private static readonly Lazy<SocketPoller> s_acceptPoller = new(static () => new SocketPoller("rpc-accept"));
     private static readonly Lazy<SocketPoller> s_priorityPoller = new(static () => new SocketPoller("rpc-servers"));
 
@@ -48,8 +46,8 @@ public sealed class ProtocolSwitch(
     /// <summary>Returns whether a source address belongs to a server. Called for every connection; must not block.</summary>
     public Func<IPAddress, bool> IsServerAddress { get; init; } = static _ => false;
 
-    /// <summary>Runs the handshakes without priority. They leave half of the cores to requests.</summary>
-    internal HandshakeQueue Handshakes { get; init; } = new(Math.Max(1, Environment.ProcessorCount / 2), WaitingHandshakesMax, timers.Time);
+    /// <summary>Runs the handshakes without priority.</summary>
+    internal HandshakeQueue Handshakes { get; init; } = HandshakeQueue.ForPort(timers.Time);
 
     /// <summary>Decides whether enough file descriptors are left to serve clients. Raft is always served.</summary>
     internal OpenFiles Files { get; init; } = OpenFiles.OfProcess;
@@ -210,31 +208,11 @@ public sealed class ProtocolSwitch(
     {
         TlsOutcome outcome = accepted.HasPriority
             ? await create(tls!).RunAsync(accepted.Socket.OpenStream(forTls: true), CancellationToken.None)
-            : await HandshakeInQueueAsync(accepted, create);
+            : await HandshakeStream.RunAsync(accepted, Handshakes, () => create(tls!));
         if (outcome.Stream is not null) return Attach(accepted, outcome.Stream, outcome.Info);
         accepted.Note(new CloseReason(CloseKind.Tls, outcome.Failure!));
         TransportLog.HandshakeFailed(logger, accepted.Remote, accepted.Reason!);
         return null;
-    }
-
-    private async ValueTask<TlsOutcome> HandshakeInQueueAsync(AcceptedConnection accepted, Func<TlsContext, TlsHandshake> create)
-    {
-        try
-        {
-            // A silent peer takes no place in the queue, and no TLS state.
-            await accepted.PeekAsync();
-            TimeSpan left = accepted.SuspendDeadline();
-            if (!await Handshakes.AdmitAsync()) return new TlsOutcome(null, null, "too many handshakes are waiting");
-            accepted.StartDeadline(left);
-            var transport = new HandshakeStream(accepted.Socket.OpenStream(forTls: true), accepted, Handshakes);
-            TlsOutcome outcome = await create(tls!).RunAsync(transport, CancellationToken.None);
-            transport.IsHandshakeOver = true;
-            return outcome;
-        }
-        catch (Exception ex) when (CloseReason.IsLoss(ex))
-        {
-            return new TlsOutcome(null, null, CloseReason.FromException(ex).Text);
-        }
     }
 
     private TcpConnection Attach(AcceptedConnection accepted, Stream stream, TlsConnectionInfo? info)

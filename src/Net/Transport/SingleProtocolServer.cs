@@ -9,7 +9,7 @@ namespace Consul.Fast.Net.Transport;
 /// <summary>Serves a port that carries one protocol and no mode byte, in plaintext or inside TLS. Thread safe.</summary>
 /// <param name="handler">Owns a connection until its task completes.</param>
 /// <param name="createHandshake">Null for plaintext.</param>
-/// <param name="handshakeTimeout">Zero for no timeout.</param>
+/// <param name="handshakeTimeout">Zero for no timeout. Time in the handshake queue does not count.</param>
 public sealed class SingleProtocolServer(
     Func<TcpConnection, Task> handler, Func<TlsHandshake>? createHandshake, TimeSpan handshakeTimeout, TimerWheel timers, ILogger logger)
     : ITcpServer
@@ -22,6 +22,8 @@ public sealed class SingleProtocolServer(
 
     /// <summary>Whether a port with TLS also accepts plaintext, which it recognizes by the first byte.</summary>
     public bool AllowsPlaintext { get; init; }
+
+    internal HandshakeQueue Handshakes { get; init; } = HandshakeQueue.ForPort(timers.Time);
 
     public async Task ServeAsync(ITcpSocket socket)
     {
@@ -67,8 +69,11 @@ public sealed class SingleProtocolServer(
             return new TcpConnection(socket, PinnedBlockPool.Large);
         }
 
-        TlsOutcome outcome = await createHandshake().RunAsync(socket.OpenStream(forTls: true), CancellationToken.None);
+        TlsOutcome outcome = await HandshakeStream.RunAsync(accepted, Handshakes, createHandshake);
         accepted.EndDeadline();
+
+        // Requests must not run on the threads that compute handshakes.
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         if (outcome.Stream is not null) return new TcpConnection(outcome.Stream, socket, outcome.Info, PinnedBlockPool.Large);
         accepted.Note(new CloseReason(CloseKind.Tls, outcome.Failure!));
         TransportLog.HandshakeFailed(logger, accepted.Remote, accepted.Reason!);

@@ -18,7 +18,7 @@ internal sealed record ServerDataplanes(IProxyCatalog Catalog, BootstrapGrpcServ
         return new ServerDataplanes(
             new ProxyCatalog(server, rpc.Gate, methods, streams),
             new BootstrapGrpcService(server, rpc.Gate, routes, server.CreateLogger("agent.server.grpc")),
-            new CaGrpcService(server, rpc.Gate, routes));
+            new CaGrpcService(server, rpc.Gate, new GrpcCallers(server, rpc.Gate), routes));
     }
 
     /// <param name="router">The methods that are served with xDS, and therefore never over plaintext on a port that has TLS.</param>

@@ -15,9 +15,12 @@ using Consul.Fast.Storage.Watches;
 namespace Consul.Fast.Daemon.Server.Grpc;
 
 /// <summary>The public <c>ConnectCAService</c>, for programs that join the mesh without an agent. Thread safe.</summary>
-internal sealed class CaGrpcService(IServerContext server, LeaderGate gate, ServerRoutes routes)
+internal sealed class CaGrpcService(IServerContext server, LeaderGate gate, GrpcCallers callers, ServerRoutes routes)
 {
     private const string Prefix = "/hashicorp.consul.connectca.ConnectCAService/";
+
+    /// <summary>A watch needs a timeout. When it expires, the roots are only read again.</summary>
+    private static readonly TimeSpan s_watchTimeout = TimeSpan.FromHours(1);
 
     public void AddTo(GrpcRouter router) => router
         .Add(Prefix + "WatchRoots", (stream, _) => WatchRootsAsync(stream))
@@ -81,19 +84,21 @@ internal sealed class CaGrpcService(IServerContext server, LeaderGate gate, Serv
         if (!server.Config.Connect.Enabled) return GrpcErrors.ToStatus(PrimaryRouting.MeshDisabled);
         if ((routes.Requests.Admit(RequestClass.Read, stream.Path) ?? await gate.AwaitStaleAsync(stream.Aborted)) is { } rejection)
             return GrpcErrors.ToStatus(rejection, GrpcCode.Unavailable);
-        var watches = new WatchSet();
         byte[] sent = [];
-        ulong version = ulong.MaxValue;
-        do
+        return await callers.WatchAsync(stream, async wake =>
         {
-            if (await GrpcCallers.CheckAsync(server, stream) is { } rejected) return rejected;
-            if (server.Store.Current is var state && state.Version == version) continue;
-            version = state.Version;
-            watches.Clear();
-            if (EncodeRoots(state, watches) is { } roots && !roots.AsSpan().SequenceEqual(sent)) await stream.WriteAsync(sent = roots);
-        }
-        while (await server.Store.Watches.WaitAsync(watches, version, GrpcCallers.CheckInterval, stream.Aborted) != WakeReason.Cancelled);
-        return new GrpcStatus(GrpcCode.Canceled, RpcErrors.Canceled);
+            var watches = new WatchSet();
+            (ulong version, byte[]? roots) = ReadRoots(watches);
+            if (roots is not null && !roots.AsSpan().SequenceEqual(sent)) await stream.WriteAsync(sent = roots);
+            await server.Store.Watches.WaitAsync(watches, version, s_watchTimeout, wake);
+        });
+    }
+
+    /// <summary>A separate method, so that a waiting stream does not keep an old state in memory.</summary>
+    private (ulong Version, byte[]? Roots) ReadRoots(WatchSet watches)
+    {
+        ClusterState state = server.Store.Current;
+        return (state.Version, EncodeRoots(state, watches));
     }
 
     private async ValueTask<GrpcStatus> SignAsync(Http2Stream stream, GrpcSignRequest request)

@@ -6,15 +6,18 @@ using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Server.Dataplanes;
 using Consul.Fast.Daemon.Server.Forwarding;
 using Consul.Fast.Net.Http2;
-using Consul.Fast.Net.Tasks;
 
 namespace Consul.Fast.Daemon.Server.Grpc;
 
 /// <summary>The public methods with which tools that run without an agent find the servers and their features. Thread safe.</summary>
-internal sealed class DiscoveryGrpcService(IServerContext server, ReadyServers servers, RequestLimiter requests)
+internal sealed class DiscoveryGrpcService(IServerContext server, ReadyServers servers, GrpcCallers callers, RequestLimiter requests)
 {
     /// <summary>Every feature except FIPS.</summary>
     private static readonly DataplaneFeatures s_features = new([new(1, true), new(2, true), new(3, true), new(4, false)]);
+
+    private SharedPoll<DiscoveredServer> LanServers => field ??= new(() => FindReadyServers(wan: false), server.Time);
+
+    private SharedPoll<DiscoveredServer> WanServers => field ??= new(() => FindReadyServers(wan: true), server.Time);
 
     public void AddTo(GrpcRouter router) => router
         .Add("/hashicorp.consul.dataplane.DataplaneService/GetSupportedDataplaneFeatures", (stream, _) => GetFeaturesAsync(stream))
@@ -23,32 +26,27 @@ internal sealed class DiscoveryGrpcService(IServerContext server, ReadyServers s
     private async ValueTask<GrpcStatus> GetFeaturesAsync(Http2Stream stream)
     {
         if (requests.Admit(RequestClass.Read, stream.Path) is { } exceeded) return GrpcErrors.ToStatus(exceeded);
-        return await GrpcCallers.CheckAsync(server, stream)
-            ?? await GrpcRouter.ReplyAsync(stream, s_features, DataplaneFeaturesProtobuf.Write);
+        return await callers.CheckAsync(stream) ?? await GrpcRouter.ReplyAsync(stream, s_features, DataplaneFeaturesProtobuf.Write);
     }
 
     /// <summary>Sends the servers as soon as any are ready, and again after each change, until the token becomes invalid.</summary>
     private async ValueTask<GrpcStatus> WatchServersAsync(Http2Stream stream, WatchServersRequest request)
     {
         if (requests.Admit(RequestClass.Read, stream.Path) is { } exceeded) return GrpcErrors.ToStatus(exceeded);
+        SharedPoll<DiscoveredServer> poll = request.Wan ? WanServers : LanServers;
         DiscoveredServer[] sent = [];
-        while (!stream.Aborted.IsCancellationRequested)
+        return await callers.WatchAsync(stream, async wake =>
         {
-            if (await GrpcCallers.CheckAsync(server, stream) is { } rejected) return rejected;
-            DiscoveredServer[] ready = FindReadyServers(request.Wan);
-            if (!ready.SequenceEqual(sent))
+            if (poll.Read() is var ready && !ready.SequenceEqual(sent))
             {
-                sent = [.. ready];
+                sent = ready;
 
                 // Clients connect to the first server, so a random order spreads them.
-                Random.Shared.Shuffle(ready);
-                await GrpcRouter.ReplyAsync(stream, new WatchServersResponse(ready), WatchServersResponseProtobuf.Write);
+                await GrpcRouter.ReplyAsync(stream, new WatchServersResponse([.. ready.Shuffle()]), WatchServersResponseProtobuf.Write);
             }
 
-            await server.Time.SleepAsync(GrpcCallers.CheckInterval, stream.Aborted);
-        }
-
-        return new GrpcStatus(GrpcCode.Canceled, RpcErrors.Canceled);
+            await poll.WaitAsync(sent, wake);
+        });
     }
 
     private DiscoveredServer[] FindReadyServers(bool wan) =>
