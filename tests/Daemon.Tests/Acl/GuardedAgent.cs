@@ -4,6 +4,7 @@ using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Http;
 using Consul.Fast.Daemon.Http.Endpoints;
 using Consul.Fast.Daemon.Http.Routing;
+using Consul.Fast.Daemon.Pki.Mesh;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
@@ -28,11 +29,14 @@ internal sealed class GuardedAgent : IAsyncDisposable
     private readonly Dictionary<string, string> _secrets = new(StringComparer.Ordinal);
     private HttpTestServer _http = null!;
 
-    private GuardedAgent(TestServer server, AgentApi api) => (Server, Api) = (server, api);
+    private GuardedAgent(TestServer server, AgentApi api, CertificateAuthority ca) => (Server, Api, Ca) = (server, api, ca);
 
     public TestServer Server { get; }
 
     public AgentApi Api { get; }
+
+    /// <summary>Not started. A test that starts it must stop it.</summary>
+    public CertificateAuthority Ca { get; }
 
     public RouteTable Routes { get; private set; } = new();
 
@@ -46,12 +50,14 @@ internal sealed class GuardedAgent : IAsyncDisposable
         acl ??= new AclConfig { Enabled = true, DefaultPolicy = "deny" };
         TestServer server = await TestServer.StartAsync(name: Node, access: acl);
         Assert.Null(await server.Levels.RecordServersAsync());
-        var connect = new ConnectContext(server, server.Commands, server.OtherDatacenters, new ConnectOptions());
-        new ConnectCaService(connect, server.Queries, new CertificateAuthority(connect, NullLogger.Instance)).AddTo(server.Local);
+        var connect = new ConnectContext(
+            server, server.Commands, server.OtherDatacenters, new ConnectOptions { Initial = InitialCaConfiguration.Create(new()) });
+        var ca = new CertificateAuthority(connect, NullLogger.Instance);
+        new ConnectCaService(connect, server.Queries, ca).AddTo(server.Local);
         server.Local.Serve(OperatorMethods.Servers, static _ => new ValueTask<RpcResult<IReadOnlyList<ServerCondition>>>(
             RpcResult<IReadOnlyList<ServerCondition>>.Ok([new ServerCondition { Node = Node }])));
         AgentApi api = await AgentApi.StartAsync(config => config with { Node = config.Node with { Name = Node }, Acl = acl });
-        var agent = new GuardedAgent(server, api);
+        var agent = new GuardedAgent(server, api, ca);
         var options = new HttpOptions { Node = new() { Name = Node, Datacenter = "dc1" }, ApiVersion = version ?? ApiVersion.V110 };
         agent._http = await HttpTestServer.StartAsync(agent.Map, options);
         agent.Manager = await agent.SecretAsync(AclPolicy.GlobalManagementRules);

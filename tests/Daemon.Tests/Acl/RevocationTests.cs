@@ -70,6 +70,23 @@ public sealed class RevocationTests
         await AssertLikeNewRequestsAsync(agent, secret, [.. cached], replies);
     }
 
+    [Theory]
+    [MemberData(nameof(Revocations))]
+    public async Task Certificate_is_reauthorized_after_signing(string revocation)
+    {
+        await using GuardedAgent agent = await GuardedAgent.StartAsync();
+        Assert.Null(await agent.Ca.StartAsync(CancellationToken.None));
+        string secret = await GrantAsync(agent, revocation);
+        Task? revoking = null;
+        agent.Server.Raft.Meanwhile = () => revoking = RevokeAsync(agent, secret, revocation);
+
+        Reply reply = await agent.SendAsync("GET", "/v1/agent/connect/ca/leaf/web", null, secret);
+
+        await agent.Ca.StopAsync();
+        await revoking!;
+        Assert.Equal(403, reply.Status);
+    }
+
     private static async Task<GuardedAgent> StartAsync()
     {
         GuardedAgent agent = await GuardedAgent.StartAsync();

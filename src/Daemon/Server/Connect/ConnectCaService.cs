@@ -97,7 +97,13 @@ internal sealed class ConnectCaService(ConnectContext context, BlockingQuery que
         {
             SigningRequest csr = SigningRequest.Read(request.Csr);
             if (csr.ReadIdentity() is not { } id) return RpcResult<IssuedCert>.Fail(NotOfLeaf);
-            return Authorize(id, caller.Authorizer) is { } rejection ? RpcResult<IssuedCert>.Fail(rejection) : await SignAsync(csr, id);
+            if (Authorize(id, caller.Authorizer) is { } rejection) return RpcResult<IssuedCert>.Fail(rejection);
+            RpcResult<IssuedCert> signed = await SignAsync(csr, id);
+            if (signed.Error is not null) return signed;
+
+            // The requester may have seen a revocation before the leader applied it. Recording the certificate has closed that gap.
+            ResolvedToken current = await context.Server.Tokens.ResolveAsync(request.Token);
+            return (current.Error ?? Authorize(id, current.Authorizer)) is { } revoked ? RpcResult<IssuedCert>.Fail(revoked) : signed;
         }
         catch (CertificateException ex)
         {
