@@ -16,6 +16,8 @@ internal sealed class HandshakeQueue(int maxThreads, int waitingMax, TimeProvide
     /// <summary>Half of the time after which an agent abandons its handshake.</summary>
     internal static readonly TimeSpan OverdueAfter = TimeSpan.FromSeconds(5);
 
+    private const int PortWaitingMax = 16_384;
+
     private readonly WorkQueue _threads = new("tls-handshakes", maxThreads);
     private readonly Lock _gate = new();
     private readonly Queue<Turn> _admitted = new();
@@ -37,7 +39,7 @@ internal sealed class HandshakeQueue(int maxThreads, int waitingMax, TimeProvide
     }
 
     /// <summary>Creates a queue that leaves half of the cores to requests.</summary>
-    public static HandshakeQueue ForPort(TimeProvider time) => new(Math.Max(1, Environment.ProcessorCount / 2), waitingMax: 16_384, time);
+    public static HandshakeQueue ForPort(TimeProvider time) => new(Math.Max(1, Environment.ProcessorCount / 2), PortWaitingMax, time);
 
     /// <summary>Continues a new handshake on a thread of this queue. The result is false if the handshake is rejected.</summary>
     public Turn AdmitAsync() => new(this, isNew: true);

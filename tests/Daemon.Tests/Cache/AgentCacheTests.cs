@@ -123,9 +123,8 @@ public sealed class AgentCacheTests : IDisposable
         (await _catalog.NextAsync()).Respond(5, "web");
         await first.WaitAsync(Timeout);
         await _catalog.NextAsync();
-        int timers = _time.PendingTimers;
         Task<CacheResult<IReadOnlyList<ServiceTags>>> waiting = GetAsync(Request(index: 5, wait: TimeSpan.FromSeconds(2)));
-        await Until.True(() => _time.PendingTimers > timers);
+        Assert.False(waiting.IsCompleted);
         _time.Advance(TimeSpan.FromSeconds(2));
         CacheResult<IReadOnlyList<ServiceTags>> result = await waiting.WaitAsync(Timeout);
         Assert.Equal((false, 5UL), (result.IsHit, result.Result.Meta.Index));

@@ -93,7 +93,7 @@ public sealed partial class LimitsPageTests
     [InlineData("UDP queries waiting", "PendingQueries.WaitingMax")]
     [InlineData("concurrent queries per TCP", "StreamConnection.WaitingMax")]
     [InlineData("idle TCP connection", "StreamConnection.IdleLimit")]
-    [InlineData("TLS handshakes that wait", "ProtocolSwitch.WaitingHandshakesMax")]
+    [InlineData("TLS handshakes that wait", "HandshakeQueue.PortWaitingMax")]
     [InlineData("handshakes with priority", "ProtocolSwitch.PriorityPerSourceMax")]
     [InlineData("streams per RPC connection", "YamuxSettings.MaxStreams")]
     [InlineData("RPCs in flight", "RpcServerSettings.MaxInFlight")]

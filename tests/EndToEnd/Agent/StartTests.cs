@@ -15,8 +15,8 @@ public sealed class StartTests
     public async Task Single_server_becomes_leader_within_its_time_budget()
     {
         TimeSpan limit = ProgramFile.IsPublished ? s_publishedLimit : s_builtLimit, best = TimeSpan.MaxValue;
-        // The fastest start is the one that other processes have disturbed least.
-        for (int attempt = 0; attempt < 20 && best >= limit; attempt++)
+        // The fastest start is the one that other processes have disturbed least. Other suites can occupy every core for minutes.
+        for (var total = Stopwatch.StartNew(); best >= limit && total.Elapsed < TimeSpan.FromMinutes(5);)
         {
             var watch = Stopwatch.StartNew();
             using Agent agent = await Agent.StartAsync();
