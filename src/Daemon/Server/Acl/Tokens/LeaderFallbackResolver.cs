@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Storage.State;
 using Consul.Fast.Storage.Watches;
@@ -19,8 +20,11 @@ internal sealed class LeaderFallbackResolver(
     /// <summary>Limits concurrent leader lookups for unknown tokens. Further requests do without the leader.</summary>
     private const int LookupsMax = 64;
 
-    /// <summary>The timeout for the leader's reply, and again for the token to be replicated to this server.</summary>
+    /// <summary>The timeout for each reply of the leader, and for this server and the leader to agree on a token.</summary>
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(1);
+
+    /// <summary>The wait before the leader is queried again. It doubles after each query.</summary>
+    private static readonly TimeSpan s_initialBackoff = TimeSpan.FromMilliseconds(40);
 
     private int _lookupsInFlight;
 
@@ -38,14 +42,13 @@ internal sealed class LeaderFallbackResolver(
     {
         TokenAuthority authority = await findAuthority();
         // A stored token has expired or has just arrived, so the leader has nothing to add.
-        if (authority == TokenAuthority.Local || store.Current.AclTokenBySecret(secret, null).Value is not null)
-            return stored.Resolve(secret);
+        if (authority == TokenAuthority.Local || IsStored(secret)) return stored.Resolve(secret);
         bool? exists = null;
         try
         {
             if (Interlocked.Increment(ref _lookupsInFlight) <= LookupsMax && authority == TokenAuthority.Leader)
                 exists = await IsKnownAsync(secret);
-            if (exists == true) await ArriveAsync(secret);
+            if (exists == true) exists = await WaitForAgreementAsync(secret);
         }
         finally
         {
@@ -74,11 +77,31 @@ internal sealed class LeaderFallbackResolver(
         return result.Value.Token is not null && result.Value.SourceDatacenter == datacenter;
     }
 
-    private async Task ArriveAsync(string secret)
+    /// <summary>
+    /// Waits for a token that only the leader has. Either server may be behind: this one has not applied the token's creation, or the
+    /// leader has not applied its deletion. Indexes cannot distinguish these cases, because a restore brings back old tokens.
+    /// </summary>
+    /// <returns>False if the leader no longer has the token.</returns>
+    private async Task<bool> WaitForAgreementAsync(string secret)
+    {
+        var held = new HoldTimer(s_timeout, time);
+        for (TimeSpan backoff = s_initialBackoff; held.Left is { Ticks: > 0 } left; backoff *= 2)
+        {
+            await WaitForTokenAsync(secret, backoff < left ? backoff : left);
+            if (IsStored(secret)) return true;
+            if (await IsKnownAsync(secret) == false) return false;
+        }
+
+        return true;
+    }
+
+    private bool IsStored(string secret) => store.Current.AclTokenBySecret(secret, watches: null).Value is not null;
+
+    private async Task WaitForTokenAsync(string secret, TimeSpan timeout)
     {
         var watches = new WatchSet();
         ClusterState state = store.Current;
         if (state.AclTokenBySecret(secret, watches).Value is null)
-            await store.Watches.WaitAsync(watches, state.Version, s_timeout, CancellationToken.None);
+            await store.Watches.WaitAsync(watches, state.Version, timeout, CancellationToken.None);
     }
 }
