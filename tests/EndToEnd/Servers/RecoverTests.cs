@@ -71,4 +71,33 @@ public sealed class RecoverTests
         (await left.Api.Get("/v1/snapshot")).Expect(200);
         await group.HaveAsync("after", "2");
     }
+
+    [Fact]
+    public async Task Fenced_server_ends_its_server_and_root_watches()
+    {
+        const string Connect = "\"connect\":{\"enabled\":true}", Unavailable = "14";
+        int port = Ports.Free();
+        using var group = new ServerGroup();
+        Agent survivor = group.Launch("s1", Connect, "-bootstrap-expect=2");
+        Agent lost = group.Launch("s2", $$"""{{Connect}},"ports":{"grpc":{{port}}}""", "-bootstrap-expect=2");
+        await group.AgreesAsync(2);
+        await Cluster.Running(lost);
+        using var grpc = new GrpcClient(port);
+        using HttpResponseMessage servers = await grpc.StartAsync("serverdiscovery.ServerDiscoveryService/WatchServers", []);
+        using HttpResponseMessage roots = await grpc.StartAsync("connectca.ConnectCAService/WatchRoots", []);
+        HttpResponseMessage[] watches = [servers, roots];
+        foreach (HttpResponseMessage watch in watches) Assert.NotNull(await GrpcClient.NextAsync(watch));
+
+        lost.Send(Signal.Stop);
+        await Until.True(
+            async () => (await survivor.Run("operator", "raft", "recover", "-give-up=s2")).Exit == 0, "the recovery", 2 * Until.Deadline);
+        lost.Send(Signal.Continue);
+        await Until.True(() => lost.Output.Contains("this server is fenced"), "s2 is fenced", 2 * Until.Deadline);
+
+        foreach (HttpResponseMessage watch in watches)
+        {
+            await Until.True(async () => await GrpcClient.NextAsync(watch) is null, "the end of the stream");
+            Assert.Equal(Unavailable, GrpcClient.GetStatus(watch));
+        }
+    }
 }

@@ -15,9 +15,8 @@ internal sealed class DiscoveryGrpcService(IServerContext server, ReadyServers s
     /// <summary>Every feature except FIPS.</summary>
     private static readonly DataplaneFeatures s_features = new([new(1, true), new(2, true), new(3, true), new(4, false)]);
 
-    private SharedPoll<DiscoveredServer> LanServers => field ??= new(() => FindReadyServers(wan: false), server.Time);
-
-    private SharedPoll<DiscoveredServer> WanServers => field ??= new(() => FindReadyServers(wan: true), server.Time);
+    private readonly SharedPoll<DiscoveredServer> _lanServers = CreatePoll(server, servers, wan: false);
+    private readonly SharedPoll<DiscoveredServer> _wanServers = CreatePoll(server, servers, wan: true);
 
     public void AddTo(GrpcRouter router) => router
         .Add("/hashicorp.consul.dataplane.DataplaneService/GetSupportedDataplaneFeatures", (stream, _) => GetFeaturesAsync(stream))
@@ -33,7 +32,7 @@ internal sealed class DiscoveryGrpcService(IServerContext server, ReadyServers s
     private async ValueTask<GrpcStatus> WatchServersAsync(Http2Stream stream, WatchServersRequest request)
     {
         if (requests.Admit(RequestClass.Read, stream.Path) is { } exceeded) return GrpcErrors.ToStatus(exceeded);
-        SharedPoll<DiscoveredServer> poll = request.Wan ? WanServers : LanServers;
+        SharedPoll<DiscoveredServer> poll = request.Wan ? _wanServers : _lanServers;
         DiscoveredServer[] sent = [];
         return await callers.WatchAsync(stream, async wake =>
         {
@@ -49,10 +48,11 @@ internal sealed class DiscoveryGrpcService(IServerContext server, ReadyServers s
         });
     }
 
-    private DiscoveredServer[] FindReadyServers(bool wan) =>
-        [.. servers.Find().Select(known => new DiscoveredServer(known.Id, GetAddress(known, wan), known.Build))];
+    private static SharedPoll<DiscoveredServer> CreatePoll(IServerContext server, ReadyServers servers, bool wan) => new(
+        () => [.. servers.Find().Select(known => new DiscoveredServer(known.Id, GetAddress(server, known, wan), known.Build))],
+        server.Time);
 
-    private string GetAddress(ServerTags known, bool wan) =>
+    private static string GetAddress(IServerContext server, ServerTags known, bool wan) =>
         wan && server.Store.Current.FindNodeByName(known.Name)?.TaggedAddresses is { } tagged
         && tagged.TryGetValue("wan", out string address)
             ? address : known.Address.Address.ToString();
