@@ -3,6 +3,9 @@ namespace Consul.Fast.Tests.Harness;
 /// <summary>Options for starting an agent. The default is a single server with its own ports and data directory.</summary>
 internal sealed record AgentOptions
 {
+    /// <summary>Flag that relaxes gossip timeouts so that members on a busy machine are not marked as failed.</summary>
+    public const string RelaxedGossipFlag = """-hcl=gossip_lan { probe_interval = "2s" probe_timeout = "1s" suspicion_mult = 6 }""";
+
     /// <summary>An existing data directory; null creates one that is removed with the agent.</summary>
     public string? DataDir { get; init; }
 

@@ -10,7 +10,7 @@ public sealed class ReadReplicaTests
     {
         const string QuickVotes = """-hcl=autopilot { server_stabilization_time = "1ms" last_contact_threshold = "10s" }""";
         using MixedServer leader = MixedServer.LaunchWith("leader", ours: false, "-server", "-bootstrap", QuickVotes);
-        string[] joining = ["-server", $"-retry-join={leader.LanAddress}", "-retry-interval=1s", MixedServer.RelaxedGossipFlag];
+        string[] joining = ["-server", $"-retry-join={leader.LanAddress}", "-retry-interval=1s", AgentOptions.RelaxedGossipFlag];
         using MixedServer replica = MixedServer.LaunchWith("replica", ours: true, [.. joining, "-read-replica"]);
         await Until.True(() => leader.PutAsync("/v1/kv/k", "1"), "a write");
         await Until.True(async () => await replica.QueryAsync("/v1/kv/k?raw&stale") == "1", "the write on the replica");

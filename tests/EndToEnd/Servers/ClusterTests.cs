@@ -81,8 +81,8 @@ public sealed class ClusterTests : IDisposable
     [InlineData("-rejoin")]
     public async Task Client_that_left_rejoins_only_with_the_rejoin_flag(string flag)
     {
-        Agent server = await _cluster.ServerAsync("s1");
-        Agent client = await _cluster.ClientAsync("c1", "", flag.Length > 0 ? [flag] : []);
+        Agent server = await _cluster.ServerAsync("s1", "", AgentOptions.RelaxedGossipFlag);
+        Agent client = await _cluster.ClientAsync("c1", "", [AgentOptions.RelaxedGossipFlag, .. flag.Length > 0 ? [flag] : (string[])[]]);
         Assert.Equal(200, (await client.Api.Put($"/v1/agent/join/{server.LanAddress}")).Status);
         await Cluster.Health(server, "c1", "passing");
         Assert.Equal(200, (await client.Api.Put("/v1/agent/leave")).Status);
@@ -109,8 +109,8 @@ public sealed class ClusterTests : IDisposable
     [InlineData(Signal.Interrupt)]
     public async Task Signal_makes_a_client_leave(int signal)
     {
-        Agent server = await _cluster.ServerAsync("s1");
-        Agent client = await _cluster.JoinedClientAsync("c1", server);
+        Agent server = await _cluster.ServerAsync("s1", "", AgentOptions.RelaxedGossipFlag);
+        Agent client = await _cluster.JoinedClientAsync("c1", server, AgentOptions.RelaxedGossipFlag);
         await Cluster.Health(server, "c1", "passing");
         client.Send(signal);
         Assert.Equal(0, await client.WaitForExit());
@@ -122,8 +122,8 @@ public sealed class ClusterTests : IDisposable
     [Fact]
     public async Task Server_leaves_gracefully_and_its_clients_forget_it()
     {
-        Agent server = await _cluster.ServerAsync("s1");
-        Agent client = await _cluster.JoinedClientAsync("c1", server);
+        Agent server = await _cluster.ServerAsync("s1", "", AgentOptions.RelaxedGossipFlag);
+        Agent client = await _cluster.JoinedClientAsync("c1", server, AgentOptions.RelaxedGossipFlag);
         await Until.True(async () => (await client.Api.Put("/v1/kv/a", "1")).Status == 200, "a write through the server");
         Assert.Equal(200, (await server.Api.Put("/v1/agent/leave")).Status);
         Assert.Equal(0, await server.WaitForExit());

@@ -72,9 +72,9 @@ internal sealed class Cluster : IDisposable
     }
 
     /// <summary>Starts a client agent and joins it to another agent's gossip pool.</summary>
-    public async Task<Agent> JoinedClientAsync(string name, Agent other)
+    public async Task<Agent> JoinedClientAsync(string name, Agent other, params string[] flags)
     {
-        Agent agent = await ClientAsync(name);
+        Agent agent = await ClientAsync(name, "", flags);
         AgentResponse response = await agent.Api.Put($"/v1/agent/join/{other.LanAddress}");
         Assert.Equal((200, ""), (response.Status, response.Text));
         // As in Consul, the join can return before the agent has added the servers that it discovered.

@@ -36,8 +36,12 @@ public sealed class ConsulAgentTests
     [PeerFact(ConsulAgent.Older)]
     public async Task Their_client_leaves_our_server()
     {
-        using Agent server = await Agent.StartAsync(new AgentOptions { NodeName = "ours", Config = Config });
-        using ConsulAgent client = await ConsulAgent.StartAsync("theirs", $"-retry-join={server.LanAddress}", "-retry-interval=1s");
+        using Agent server = await Agent.StartAsync(
+            new AgentOptions { NodeName = "ours", Config = Config, Flags = [AgentOptions.RelaxedGossipFlag] });
+        using ConsulAgent client = await ConsulAgent.StartAsync("theirs", AgentOptions.RelaxedGossipFlag);
+
+        // The join must complete first. Consul broadcasts its join intent even while it is leaving, which cancels the leave intent.
+        (await client.Api.Put($"/v1/agent/join/{server.LanAddress}")).Expect(200);
         await Health(server.Api, "theirs", "passing");
         Assert.Equal(200, (await client.Api.Put("/v1/agent/leave")).Status);
         await Sees(server.Api, "theirs", status: 3);
@@ -47,7 +51,7 @@ public sealed class ConsulAgentTests
     [PeerFact(ConsulAgent.Name)]
     public async Task Our_client_works_through_their_server()
     {
-        using ConsulAgent server = await ConsulAgent.StartAsync("theirs", "-server", "-bootstrap");
+        using ConsulAgent server = await ConsulAgent.StartAsync("theirs", "-server", "-bootstrap", AgentOptions.RelaxedGossipFlag);
         await Until.True(server.Api.HasLeader, "their server leads");
         string data = Path.Combine(Leftovers.NewFolder("ours"), "data");
         using Agent client = Agent.Launch(new AgentOptions
@@ -56,7 +60,7 @@ public sealed class ConsulAgentTests
             Server = false,
             DataDir = data,
             Config = Config,
-            Flags = ["-node=ours", "-bind=127.0.0.1", "-client=127.0.0.1", $"-data-dir={data}"],
+            Flags = ["-node=ours", "-bind=127.0.0.1", "-client=127.0.0.1", $"-data-dir={data}", AgentOptions.RelaxedGossipFlag],
         });
         await Until.True(() => client.Output.Contains("Consul agent running!"), "our client runs");
         AgentResponse joined = await client.Api.Put($"/v1/agent/join/{server.LanAddress}");

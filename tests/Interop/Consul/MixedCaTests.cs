@@ -11,7 +11,7 @@ namespace Consul.Fast.Interop.Tests;
 /// </summary>
 public sealed class MixedCaTests : IDisposable
 {
-    private const string Mesh = MixedServer.RelaxedGossipFlag + " connect { enabled = true } autopilot { cleanup_dead_servers = false }";
+    private const string Mesh = AgentOptions.RelaxedGossipFlag + " connect { enabled = true } autopilot { cleanup_dead_servers = false }";
 
     private static readonly TimeSpan s_deadline = TimeSpan.FromSeconds(60);
 

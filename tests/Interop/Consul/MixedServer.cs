@@ -8,9 +8,6 @@ namespace Consul.Fast.Interop.Tests;
 /// <summary>A server in a mixed cluster: either Consul.Fast or HashiCorp Consul.</summary>
 internal sealed class MixedServer : IDisposable
 {
-    /// <summary>Flag that relaxes gossip timeouts so that members on a busy machine are not marked as failed.</summary>
-    public const string RelaxedGossipFlag = """-hcl=gossip_lan { probe_interval = "2s" probe_timeout = "1s" suspicion_mult = 6 }""";
-
     private readonly Agent? _ours;
     private readonly ConsulAgent? _theirs;
 
@@ -88,7 +85,7 @@ internal sealed class MixedServer : IDisposable
     public static MixedServer LaunchWith(string name, bool ours, params string[] flags) =>
         ours
             ? new(name, ClosedCluster.Launch(name, flags), null)
-            : new(name, null, ConsulAgent.Launch(name, [RelaxedGossipFlag, .. flags]));
+            : new(name, null, ConsulAgent.Launch(name, [AgentOptions.RelaxedGossipFlag, .. flags]));
 
     public async Task KillAsync()
     {
