@@ -61,6 +61,16 @@ public sealed class AclCommandTests(AclFixture acl) : IClassFixture<AclFixture>
     }
 
     [Fact]
+    public async Task Negative_TTL_is_ignored_with_a_warning()
+    {
+        string id = $"{Guid.NewGuid()}";
+        CliRun run = await RunAsync(["token", "create", "-accessor", id, "-policy-name=p1", "-expires-ttl=-1h"]);
+        Assert.Equal((0, "Warning: a negative -expires-ttl is ignored, so the token will not expire.\n"), (run.Exit, run.Error));
+        Assert.DoesNotContain("Expiration Time", run.Out, StringComparison.Ordinal);
+        await OutAsync("token", "delete", "-id", id);
+    }
+
+    [Fact]
     public async Task Update_replaces_links_unless_they_are_merged_or_appended()
     {
         string created = await OutAsync("token", "create", "-policy-name", "p1", "-service-identity", "web:dc1");

@@ -56,6 +56,7 @@ internal sealed class TokenCreateCommand : AclCommand
         if ((_links.Services(null, out IReadOnlyList<AclServiceIdentity> services) ?? _links.Nodes(null, out _)) is { } malformed)
             return Task.FromResult(context.Fail(malformed));
         _links.Nodes(null, out IReadOnlyList<AclNodeIdentity> nodes);
+        if (_expiresTtl.Value < 0) context.Error.WriteLine("Warning: a negative -expires-ttl is ignored, so the token will not expire.");
         return WithClientAsync(context, async client =>
         {
             var finder = new AclFinder(client);
