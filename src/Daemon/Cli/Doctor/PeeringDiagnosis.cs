@@ -49,8 +49,9 @@ internal sealed class PeeringDiagnosis(DoctorClient client, Diagnosis diagnosis,
         }
         else if (peer.IsPaused)
         {
+            string addressAdvice = peer.IsDialer ? "" : ". If this cluster has other addresses, give the peer a new token instead";
             diagnosis.AddWarning(
-                Areas.Peering, $"{subject}: {peer.Problem}. Resume it only if that cluster no longer runs",
+                Areas.Peering, $"{subject}: {peer.Problem}. Resume it only if that cluster no longer runs{addressAdvice}",
                 client.IsLocalDatacenter ? remedies.FormatForAgent("peering resume", $"-name={ShellText.Quote(peer.Name)}") : "");
         }
         else if (peer.Problem.Length > 0)
@@ -73,10 +74,13 @@ internal sealed class PeeringDiagnosis(DoctorClient client, Diagnosis diagnosis,
 
     private async Task CheckExportsAsync(Peer[] peers)
     {
-        Reply reply = await client.GetAsync("/v1/config/exported-services/default");
-        if (reply.Status == 404) return;
-        if (!reply.TryRead(root => FindIneffectiveExports(root, peers).ToArray(), out string[]? problems, out string error))
-            diagnosis.MarkUnknown([Areas.Peering], error, "mesh:read");
+        // Lists the kind, because the agent logs an error for a read of a missing entry.
+        Reply reply = await client.GetAsync("/v1/config/exported-services");
+        bool isRead = reply.TryRead(
+            root => root.Items().SelectMany(entry => FindIneffectiveExports(entry, peers)).ToArray(),
+            out string[]? problems, out string error);
+        if (!isRead) diagnosis.MarkUnknown([Areas.Peering], error, "mesh:read");
+        if (reply.IsFilteredByAcls) diagnosis.MarkUnknown([Areas.Peering], "ACLs hide the exports from this token (requires mesh:read)");
         foreach (string problem in problems ?? [])
         {
             diagnosis.AddAdvisory(
@@ -105,6 +109,8 @@ internal sealed class PeeringDiagnosis(DoctorClient client, Diagnosis diagnosis,
         public string Problem { get; } = health.Text("Problem");
 
         public bool NeedsNewToken { get; } = health.Flag("NeedsNewToken");
+
+        public bool IsDialer { get; } = health.Flag("Dialer");
 
         public bool IsPaused { get; } = health.Flag("Paused");
 

@@ -61,6 +61,6 @@ internal readonly record struct PeeringHealthRules(bool IsEnabled, DateTimeOffse
         { Obstacle: PeeringObstacle.InvalidSecret } => "the peer expects another secret, as it may after a restore on either side",
         { Obstacle: PeeringObstacle.UnknownCa } => "the peer has an unknown CA, as it may after rotations during an outage",
         { DisconnectedAt: not null } => "the connection was lost",
-        _ => peering.IsDialer ? "the leader has not reached the peer" : "the peer has not connected to the leader",
+        _ => peering.IsDialer ? "the leader has no stream to the peer" : "the peer has not connected to the leader",
     };
 }

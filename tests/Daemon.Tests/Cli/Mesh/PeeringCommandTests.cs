@@ -6,6 +6,7 @@ namespace Consul.Fast.Daemon.Tests.Cli;
 public sealed class PeeringCommandTests
 {
     private const string Entry = "GET /v1/config/exported-services/default";
+    private const string EntryList = "GET /v1/config/exported-services";
 
     private static readonly JsonElement[] s_recorded =
     [
@@ -145,9 +146,10 @@ public sealed class PeeringCommandTests
                 [{"Name":"a","State":"FAILING","Problem":"the connection was lost","LastError":"refused\u001b","LastErrorTime":"T"},
                  {"Name":"b","State":"FAILING","Problem":"gone","NeedsNewToken":true},
                  {"Name":"c","State":"ACTIVE","ResourceErrors":["web is too large"],"Throttled":true,"ImportedServices":2},
-                 {"Name":"d","State":"PENDING"},{"Name":"e","State":"PENDING","Problem":"paused","Paused":true}]
+                 {"Name":"d","State":"PENDING"},{"Name":"e","State":"PENDING","Problem":"paused","Paused":true},
+                 {"Name":"f","State":"ESTABLISHING","Problem":"paused","Paused":true,"Dialer":true}]
                 """)
-            .Respond(Entry, """{"Services":[{"Name":"consul","Consumers":[{"Peer":"a"},{"Peer":"B"}]}]}""");
+            .Respond(EntryList, """[{"Services":[{"Name":"consul","Consumers":[{"Peer":"a"},{"Peer":"B"}]}]}]""");
         CliRun run = await agent.Run("doctor", "-only=peering");
         Assert.Equal(2, run.Exit);
         Assert.Equal(
@@ -156,13 +158,27 @@ public sealed class PeeringCommandTests
                 "WARNING   peering: peering b is FAILING: gone. Connect it with a new token, or delete it",
                 "WARNING   peering: peering c is incomplete: web is too large",
                 "WARNING   peering: imports from c lag, because they exceed limits.peering_import_rate",
-                "WARNING   peering: peering e is PENDING: paused. Resume it only if that cluster no longer runs",
+                "WARNING   peering: peering e is PENDING: paused. Resume it only if that cluster no longer runs. "
+                    + "If this cluster has other addresses, give the peer a new token instead",
+                "WARNING   peering: peering f is ESTABLISHING: paused. Resume it only if that cluster no longer runs",
                 "ADVISORY  peering: the exported-services entry lists the service consul, which is never exported",
                 "ADVISORY  peering: the exported-services entry names peerings that do not exist: B",
                 "NOTE      peering: peering d is PENDING: no token has been used for it yet",
                 "NOTE      peering: peering c is ACTIVE; services: 2 imported, 0 exported",
             ],
             run.Out.Split('\n').Where(static line => line is [not ' ', ..]));
+    }
+
+    [Fact]
+    public async Task Doctor_distinguishes_missing_exports_from_hidden_ones()
+    {
+        using StubAgent agent = DoctorStubs.CreateAgent(DoctorStubs.Voter("s1"))
+            .Respond("GET /v1/operator/peering-health", """[{"Name":"a","State":"ACTIVE"}]""").Respond(EntryList, "[]");
+        Assert.Equal(0, (await agent.Run("doctor", "-only=peering")).Exit);
+        agent.Headers["X-Consul-Results-Filtered-By-ACLs"] = "true";
+        CliRun hidden = await agent.Run("doctor", "-only=peering");
+        Assert.Equal(1, hidden.Exit);
+        Assert.Contains("(requires mesh:read)", hidden.Out, StringComparison.Ordinal);
     }
 
     [Fact]
