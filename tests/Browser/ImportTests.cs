@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Browser.Tests;
@@ -11,12 +10,7 @@ public sealed class ImportTests(Stage stage)
     public async Task Imported_service_is_listed_beside_the_local_one_of_its_name()
     {
         using Agent west = await StartAsync("west"), east = await StartAsync("east");
-        await Until.True(async () => (await east.Api.Post("/v1/peering/token", """{"PeerName":"west"}""")) is { Status: 200 } token
-            && (await west.Api.Post("/v1/peering/establish", new JsonObject
-            {
-                ["PeerName"] = "east",
-                ["PeeringToken"] = token.Json.GetProperty("PeeringToken").GetString(),
-            }.ToJsonString())).Status == 200, "the peering");
+        await PeeringSetup.EstablishAsync(east.Api, "east", west.Api, "west");
         const string Exports = """{"Kind":"exported-services","Name":"default","Services":[{"Name":"web","Consumers":[{"Peer":"west"}]}]}""";
         (await east.Api.Put("/v1/config", Exports)).Expect(200);
         await Until.True(async () => (await west.Api.Get("/v1/health/service/web?peer=east")).Json.GetArrayLength() == 1, "the import");

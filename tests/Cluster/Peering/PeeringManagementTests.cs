@@ -176,6 +176,18 @@ public sealed class PeeringManagementTests
     });
 
     [Fact]
+    public Task Dialer_retries_after_waiting_for_the_first_certificate_of_a_slow_acceptor() => VirtualCluster.RunAsync(1, async cluster =>
+    {
+        PeeredServer east = await PeeredServer.StartAsync(cluster, "east"), west = await PeeredServer.StartAsync(cluster, "west");
+        east.Agent.DiskDelay = TimeSpan.FromSeconds(1.2);
+
+        (await west.EstablishAsync(await east.GenerateTokenAsync())).Expect(200);
+
+        Assert.Contains("no peering certificate: the CA has not signed it yet", $"{east.Agent.Log}", StringComparison.Ordinal);
+        await cluster.UntilAsync(async () => await west.ReadStateAsync() == "ACTIVE", "the stream");
+    });
+
+    [Fact]
     public Task Exported_services_are_listed_with_wildcards_expanded() => VirtualCluster.RunAsync(1, async cluster =>
     {
         PeeredServer east = await PeeredServer.StartAsync(cluster, "east");

@@ -21,7 +21,7 @@ public sealed class PeeringTests
             async () => (generated = await east.RunAsync("peering", "generate-token", "-name=west")).Exit == 0,
             () => $"a token: {generated.Error}\n{east.Server.Output.Text}\n{east.Client.Output.Text}");
         string token = generated.Out.Trim();
-        Assert.Equal(0, (await west.RunAsync("peering", "establish", "-name=east", $"-peering-token={token}")).Exit);
+        await Until.True(async () => (await west.RunAsync("peering", "establish", "-name=east", $"-peering-token={token}")).Exit == 0);
         foreach ((SecuredPeer exporter, SecuredPeer importer) in new[] { (east, west), (west, east) })
         {
             await exporter.RegisterAsync("private", "192.0.2.9");
@@ -101,9 +101,10 @@ public sealed class PeeringTests
         using var stop = new CancellationTokenSource();
         Task serving = ServeAsync();
 
-        CommandResult established = await west.Run("peering", "establish", "-name=east", $"-peering-token={token.Out.Trim()}");
+        string[] establish = ["peering", "establish", "-name=east", $"-peering-token={token.Out.Trim()}"];
+        CommandResult established = default!;
+        await Until.True(async () => (established = await west.Run(establish)).Exit == 0, () => $"the peering: {established.Error}");
 
-        Assert.True(established.Exit == 0, established.Error);
         await Until.True(async () => (await west.Api.Get("/v1/peering/east")).Json.GetProperty("State").GetString() == "ACTIVE");
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => serving);

@@ -51,8 +51,7 @@ public sealed class PeeredMeshTests
         await Task.WhenAll(sidecar.FollowAsync(), gateway.FollowAsync(), caller.FollowAsync());
         Assert.DoesNotContain("spiffe", ReadAll(sidecar, Listeners), StringComparison.Ordinal);
 
-        JsonElement generated = await PostAsync(east, "peering/token", """{"PeerName":"west"}""");
-        await PostAsync(west, "peering/establish", $$"""{"PeerName":"east","PeeringToken":"{{generated.GetProperty("PeeringToken")}}"}""");
+        await PeeringSetup.EstablishAsync(east.Api, "east", west.Api, "west", "?token=root");
         await PutAsync(east, "config", """{"Kind":"exported-services","Name":"default","Services":[{"Name":"api","Consumers":[{"Peer":"west"}]}]}""");
         string eastDomain = await ReadDomainAsync(east), westDomain = await ReadDomainAsync(west);
         string sni = $"api.default.default.west.external.{eastDomain}";
@@ -78,9 +77,6 @@ public sealed class PeeredMeshTests
 
     private static async Task<JsonElement> PutAsync(Agent agent, string path, string body) =>
         (await agent.Api.Put($"/v1/{path}?token=root", body)).Expect(200).Json;
-
-    private static async Task<JsonElement> PostAsync(Agent agent, string path, string body) =>
-        (await agent.Api.Send(HttpMethod.Post, $"/v1/{path}?token=root", Encoding.UTF8.GetBytes(body))).Expect(200).Json;
 
     /// <summary>Registers a proxy with a token that has these rules, and connects as that proxy.</summary>
     private async Task<DeltaClient> RegisterAsync(Agent client, string name, string fields, string rules)

@@ -1,4 +1,3 @@
-using System.Text;
 using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Interop.Tests.Envoy;
@@ -33,8 +32,7 @@ internal static class PeeringScenario
 
     public static async Task WriteAsync(Agent acceptor, Agent dialer)
     {
-        AgentResponse generated = await PostAsync(acceptor, "token", """{"PeerName": "other"}""");
-        await PostAsync(dialer, "establish", $$"""{"PeerName": "other", "PeeringToken": "{{generated.Json.GetProperty("PeeringToken")}}"}""");
+        await PeeringSetup.EstablishAsync(acceptor.Api, "other", dialer.Api, "other");
         foreach (Agent agent in new[] { acceptor, dialer })
         {
             foreach (string entry in s_entries) (await agent.Api.Put("/v1/config", entry)).Expect(200);
@@ -50,7 +48,4 @@ internal static class PeeringScenario
 
         (await dialer.Api.Put("/v1/config", """{"Kind": "mesh", "Peering": {"PeerThroughMeshGateways": true}}""")).Expect(200);
     }
-
-    private static async Task<AgentResponse> PostAsync(Agent agent, string action, string body) =>
-        (await agent.Api.Send(HttpMethod.Post, $"/v1/peering/{action}", Encoding.UTF8.GetBytes(body))).Expect(200);
 }

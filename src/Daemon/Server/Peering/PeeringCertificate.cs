@@ -30,7 +30,7 @@ internal sealed class PeeringCertificate(PeerContext context, RpcServices servic
     private Task _issuing = Task.CompletedTask;
     private Backoff _backoff = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(16));
     private TimeSpan _retryAt;
-    private volatile string _error = "no dialer has requested it by its name";
+    private volatile string? _error;
 
     private DateTimeOffset Now => context.Time.GetUtcNow();
 
@@ -40,14 +40,16 @@ internal sealed class PeeringCertificate(PeerContext context, RpcServices servic
         ClusterState state = context.State;
         string domain = PeerTrust.GetLocalDomain(state);
         // A dialer of a deleted peering also needs a certificate, to learn of the deletion. Other clients cause no signing.
-        if (serverName.Equals(PeeringNames.ServerName(context.Server.Datacenter, domain), StringComparison.OrdinalIgnoreCase))
+        bool isDialer = serverName.Equals(PeeringNames.ServerName(context.Server.Datacenter, domain), StringComparison.OrdinalIgnoreCase);
+        if (isDialer)
         {
             Task issuing = RefreshAsync(state);
             if (_leaf is not { } held || held.TrustDomain != domain || held.Expiry <= Now || held.Start > Now)
                 await issuing.WaitAtMostAsync(s_waitMax, context.Time, CancellationToken.None);
         }
 
-        return _leaf?.Tls.ForHttps() ?? throw new AuthenticationException("this server has no peering certificate: " + _error);
+        string cause = _error ?? (isDialer ? "the CA has not signed it yet" : "no dialer has requested it by its name");
+        return _leaf?.Tls.ForHttps() ?? throw new AuthenticationException("this server has no peering certificate: " + cause);
     }
 
     /// <summary>Keeps the certificate current while the cluster is an acceptor, so that dialers do not depend on the CA being up.</summary>

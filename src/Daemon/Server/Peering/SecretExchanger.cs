@@ -38,7 +38,7 @@ internal sealed class SecretExchanger(PeerContext context)
 
         async ValueTask<RpcResult<string>?> TryAsync(IReadOnlyList<string> addresses)
         {
-            TimeSpan retryEnd = context.Now + s_retryTime;
+            TimeSpan? retryEnd = null;
             int attempts = 0;
             do
             {
@@ -47,6 +47,9 @@ internal sealed class SecretExchanger(PeerContext context)
                 if (secret is not null) return RpcResult<string>.Ok(secret);
                 if (status.Code == GrpcCode.PermissionDenied) return RpcResult<string>.Fail(PeeringMethods.TokenSpent + status.Message);
                 errors.Add($"{PeeringMethods.Unreachable}{GoText.Quote(address)}: {status}");
+
+                // The first attempt does not count, because it can spend the whole retry time waiting for the acceptor's first certificate.
+                retryEnd ??= context.Now + s_retryTime;
             }
             while (await context.Time.SleepAsync(s_interval, timeout.Token) && (attempts < addresses.Count || context.Now < retryEnd));
             return null;
