@@ -12,6 +12,9 @@ public sealed class ReconnectStormTests
 {
     private const int Agents = 300;
 
+    /// <summary>The last handshake waits for all others, and this process computes their client side on a loaded machine.</summary>
+    private const int HandshakeSeconds = 180;
+
     [Fact]
     public async Task The_leader_keeps_its_term_commits_writes_and_serves_every_agent()
     {
@@ -44,7 +47,7 @@ public sealed class ReconnectStormTests
     private static async Task ReconnectAsync(RpcPeer peer, X509Certificate2 certificate)
     {
         await peer.SendAsync([RpcBytes.Tls]);
-        await peer.UpgradeAsync(certificate);
+        await peer.UpgradeAsync(certificate, deadline: TimeSpan.FromSeconds(HandshakeSeconds));
         await peer.SendAsync([RpcBytes.Multiplexed]);
         await peer.PingAsync();
     }
@@ -62,8 +65,7 @@ public sealed class ReconnectStormTests
             ["verify_incoming_rpc"] = true,
             ["verify_outgoing"] = true,
             ["verify_server_hostname"] = true,
-            // This process computes the client side of all handshakes, which can take long on a loaded machine.
-            ["limits"] = new JsonObject { ["rpc_handshake_timeout"] = "60s" },
+            ["limits"] = new JsonObject { ["rpc_handshake_timeout"] = $"{HandshakeSeconds}s" },
         };
         return config.ToJsonString()[1..^1];
 

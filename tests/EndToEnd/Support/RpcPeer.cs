@@ -47,7 +47,7 @@ internal sealed class RpcPeer : IAsyncDisposable
     }
 
     /// <summary>Performs a TLS handshake with an optional client certificate. Accepts any server certificate and returns it.</summary>
-    public async Task<X509Certificate2> UpgradeAsync(X509Certificate2? certificate, string? alpn = null)
+    public async Task<X509Certificate2> UpgradeAsync(X509Certificate2? certificate, string? alpn = null, TimeSpan? deadline = null)
     {
         var tls = new SslStream(Stream);
         Stream = tls;
@@ -57,7 +57,7 @@ internal sealed class RpcPeer : IAsyncDisposable
             ClientCertificateContext = certificate is null ? null : SslStreamCertificateContext.Create(certificate, null, offline: true),
             ApplicationProtocols = alpn is null ? null : [new SslApplicationProtocol(alpn)],
             RemoteCertificateValidationCallback = static (_, shown, _, _) => shown is not null,
-        }).WaitAsync(Until.Deadline);
+        }).WaitAsync(deadline ?? Until.Deadline);
         return (X509Certificate2)tls.RemoteCertificate!;
     }
 
