@@ -7,18 +7,15 @@ internal static class PeeringSetup
 {
     /// <summary>Retries, because on a loaded machine a new acceptor needs seconds for its CA and its first certificate.</summary>
     /// <param name="query">The query string of both requests, with its question mark.</param>
-    public static Task EstablishAsync(Api acceptor, string acceptorName, Api dialer, string dialerName, string query = "")
+    public static async Task EstablishAsync(Api acceptor, string acceptorName, Api dialer, string dialerName, string query = "")
     {
-        AgentResponse? last = null;
-        return Until.True(
-            async () =>
-            {
-                last = await acceptor.Post($"/v1/peering/token{query}", JsonSerializer.Serialize(new { PeerName = dialerName }));
-                if (last.Status != 200) return false;
-                var request = new { PeerName = acceptorName, PeeringToken = last.Json.GetProperty("PeeringToken").GetString() };
-                last = await dialer.Post($"/v1/peering/establish{query}", JsonSerializer.Serialize(request));
-                return last.Status == 200;
-            },
-            () => $"the peering: {last?.Text}");
+        AgentResponse last = null!;
+        await Until.True(async () => await PostAsync(acceptor, "token", new { PeerName = dialerName }) == 200, () => $"a token: {last.Text}");
+        var request = new { PeerName = acceptorName, PeeringToken = last.Json.GetProperty("PeeringToken").GetString() };
+        await Until.True(async () => await PostAsync(dialer, "establish", request) != 503, () => $"the acceptor: {last.Text}");
+        last.Expect(200);
+
+        async Task<int> PostAsync(Api api, string action, object body) =>
+            (last = await api.Post($"/v1/peering/{action}{query}", JsonSerializer.Serialize(body))).Status;
     }
 }

@@ -21,7 +21,7 @@ public sealed class PeeringTests
             async () => (generated = await east.RunAsync("peering", "generate-token", "-name=west")).Exit == 0,
             () => $"a token: {generated.Error}\n{east.Server.Output.Text}\n{east.Client.Output.Text}");
         string token = generated.Out.Trim();
-        await Until.True(async () => (await west.RunAsync("peering", "establish", "-name=east", $"-peering-token={token}")).Exit == 0);
+        await EstablishAsync(words => west.RunAsync(words), token);
         foreach ((SecuredPeer exporter, SecuredPeer importer) in new[] { (east, west), (west, east) })
         {
             await exporter.RegisterAsync("private", "192.0.2.9");
@@ -101,9 +101,7 @@ public sealed class PeeringTests
         using var stop = new CancellationTokenSource();
         Task serving = ServeAsync();
 
-        string[] establish = ["peering", "establish", "-name=east", $"-peering-token={token.Out.Trim()}"];
-        CommandResult established = default!;
-        await Until.True(async () => (established = await west.Run(establish)).Exit == 0, () => $"the peering: {established.Error}");
+        await EstablishAsync(words => west.Run(words), token.Out.Trim());
 
         await Until.True(async () => (await west.Api.Get("/v1/peering/east")).Json.GetProperty("State").GetString() == "ACTIVE");
         await stop.CancelAsync();
@@ -123,6 +121,17 @@ public sealed class PeeringTests
             await near.WriteAsync("HTTP/1.1 200 OK\r\n\r\n"u8.ToArray());
             await Task.WhenAny(near.CopyToAsync(far), far.CopyToAsync(near));
         }
+    }
+
+    /// <summary>Retries only while the acceptor is unavailable, as it is until it has its first certificate.</summary>
+    private static async Task EstablishAsync(Func<string[], Task<CommandResult>> run, string token)
+    {
+        CommandResult result = default!;
+        await Until.True(
+            async () => !(result = await run(["peering", "establish", "-name=east", $"-peering-token={token}"])).Error
+                .Contains("response code: 503", StringComparison.Ordinal),
+            () => $"the acceptor: {result.Error}");
+        Assert.True(result.Exit == 0, result.Error);
     }
 
     private static async Task<Stream> ConnectAsync(IPEndPoint address)
