@@ -76,8 +76,9 @@ internal sealed class BlockingQuery(IServerContext server, LeaderGate gate)
             if (!MayRunHere(request, server.Store.Current, argument, isShort))
                 await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             WatchSet? watches = minimum == 0 ? null : request.Filter.Length > 0 ? new WatchSet() : EmptyWatchSet();
-            ClusterState state = server.Store.Current;
-            QueryOutcome<T> outcome = await EvaluateAsync(request, state, argument, watches, run);
+            // A local variable with the state would keep all its rows alive during the wait.
+            ulong version = server.Store.Current.Version;
+            QueryOutcome<T> outcome = await EvaluateAsync(request, server.Store.Current, argument, watches, run);
             if (watches is null || outcome.Error is not null) return Result(outcome);
             // A table-wide index advances with every write, but the result is unchanged while the object stays missing.
             if (outcome.NotFound && wasNotFound) minimum = Math.Max(minimum, outcome.Index);
@@ -90,11 +91,11 @@ internal sealed class BlockingQuery(IServerContext server, LeaderGate gate)
             if (index > minimum) return Result(outcome);
             // Only a caller that is ahead of the result can have missed a restore, so only its query watches the restore marker.
             if (index < request.MinQueryIndex)
-                limit = IndexRollback.LimitWait(limit, request.MinQueryIndex, index, state.LastRestoreIndex(watches));
+                limit = IndexRollback.LimitWait(limit, request.MinQueryIndex, index, server.Store.Current.LastRestoreIndex(watches));
             TimeSpan left = limit - server.Time.GetElapsedTime(start);
             if (left <= TimeSpan.Zero) return Result(outcome);
             CancellationToken interruption = request.Confirmation?.Interruption ?? request.Cancellation;
-            WakeReason reason = await server.Store.Watches.WaitAsync(watches, state.Version, left, interruption);
+            WakeReason reason = await server.Store.Watches.WaitAsync(watches, version, left, interruption);
             if (request.Confirmation is { } follower)
             {
                 if (!await follower.ConfirmAsync()) return RpcResult<T>.Fail(RpcErrors.NotReady);

@@ -41,19 +41,27 @@ internal sealed partial class BootstrapGrpcService(IServerContext server, Leader
         // The dataplane exits after any error, and its proxy may have been registered only just now.
         if (invalid is null && Find(server.Store.Current, request).Instance is null) await routes.CatchUpAsync(stream.Aborted);
 
+        (BootstrapParams? reply, GrpcStatus status) = await CreateReplyAsync(request, stream.FindHeader(GrpcRouter.TokenHeader), invalid);
+        return reply is null ? status : await GrpcRouter.ReplyAsync(stream, reply, BootstrapParams.Write);
+    }
+
+    /// <summary>Is separate from sending the reply, so that a slow reader keeps no state alive.</summary>
+    private async ValueTask<(BootstrapParams?, GrpcStatus)> CreateReplyAsync(BootstrapParamsRequest request, string token, string? invalid)
+    {
         // The state is read before the token, so that nothing is sent that was written after the token lost a permission.
         ClusterState state = server.Store.Current;
-        ResolvedToken caller = await server.Tokens.ResolveAsync(stream.FindHeader(GrpcRouter.TokenHeader));
-        if (caller.Error is { } unresolved) return GrpcErrors.ToStatus(unresolved, GrpcCode.Unauthenticated);
-        if (invalid is not null) return new GrpcStatus(GrpcCode.InvalidArgument, invalid);
+        ResolvedToken caller = await server.Tokens.ResolveAsync(token);
+        if (caller.Error is { } unresolved) return (null, GrpcErrors.ToStatus(unresolved, GrpcCode.Unauthenticated));
+        if (invalid is not null) return (null, new GrpcStatus(GrpcCode.InvalidArgument, invalid));
         (Node? node, NodeService? instance) = Find(state, request);
-        if (node is null || instance is null) return new(GrpcCode.NotFound, node is null ? "node not found" : "Service not found");
-        if (!MayRead(caller.Authorizer, instance)) return new(GrpcCode.PermissionDenied, Denial.Evaluate(caller, instance, MayRead));
+        if (node is null || instance is null) return (null, new(GrpcCode.NotFound, node is null ? "node not found" : "Service not found"));
+        if (!MayRead(caller.Authorizer, instance))
+            return (null, new(GrpcCode.PermissionDenied, Denial.Evaluate(caller, instance, MayRead)));
 
         RpcResult<NodeService?> merged = CentralConfigMerge.Apply(state, instance, watches: null);
-        if (merged.Error is { } error) return new GrpcStatus(GrpcCode.Internal, error);
+        if (merged.Error is { } error) return (null, new GrpcStatus(GrpcCode.Internal, error));
         var reply = BootstrapParams.Create(server.Datacenter, node, merged.Value!, warning => LogWarning(logger, instance.Id, warning));
-        return await GrpcRouter.ReplyAsync(stream, reply, BootstrapParams.Write);
+        return (reply, GrpcStatus.Ok);
 
         static bool MayRead(Authorizer authorizer, NodeService instance) => authorizer.MayRead(AccessResource.Service, instance.Service);
     }

@@ -25,7 +25,7 @@ internal sealed class PeerStreamDriver(
     private static readonly TimeSpan s_observeIntervalMin = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan s_observeIntervalMax = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>The exporter retains the state that it last saw, so it gets a newer one even without a relevant change.</summary>
+    /// <summary>The exporter retains the index table that it last saw, so it gets a newer one even without a relevant change.</summary>
     private static readonly TimeSpan s_refreshInterval = TimeSpan.FromMinutes(1);
 
     private static readonly TimeSpan s_stableAfter = TimeSpan.FromSeconds(5);

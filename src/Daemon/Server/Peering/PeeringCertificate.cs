@@ -59,16 +59,17 @@ internal sealed class PeeringCertificate(PeerContext context, RpcServices servic
         while (!stop.IsCancellationRequested)
         {
             ClusterState state = context.State;
+            ulong version = state.Version;
             watches.Clear();
             TimeSpan wait = PeerContext.IdleWait;
             if (state.Peerings(watches).Value.Any(static peering => peering is { IsActive: true, IsDialer: false }))
             {
                 _ = state.CaRoots(watches);
                 await RefreshAsync(state).WaitAsync(stop);
-                lock (_gate) wait = GetTimeUntilDue(state);
+                lock (_gate) wait = GetTimeUntilDue(context.State);
             }
 
-            await context.Server.Store.Watches.WaitAsync(watches, state.Version, wait > TimeSpan.Zero ? wait : TimeSpan.Zero, stop);
+            await context.Server.Store.Watches.WaitAsync(watches, version, wait > TimeSpan.Zero ? wait : TimeSpan.Zero, stop);
         }
     }
 
@@ -85,13 +86,14 @@ internal sealed class PeeringCertificate(PeerContext context, RpcServices servic
     {
         lock (_gate)
         {
-            if (_issuing.IsCompleted && GetTimeUntilDue(state) <= TimeSpan.Zero) _issuing = Task.Run(() => IssueAsync(state));
+            if (_issuing.IsCompleted && GetTimeUntilDue(state) <= TimeSpan.Zero) _issuing = Task.Run(IssueAsync);
             return _issuing;
         }
     }
 
-    private async Task IssueAsync(ClusterState state)
+    private async Task IssueAsync()
     {
+        ClusterState state = context.State;
         string? error = state.ActiveCaRoot is { } root
             ? await RequestAsync(PeerTrust.GetLocalDomain(state), root) : "the CA has not been initialized";
         TimeSpan backoff;

@@ -12,8 +12,8 @@ internal sealed class PeerExporter(PeerSessionOptions options, PeerOutbox outbox
     private IReadOnlyList<CheckServiceNode> _gateways = [];
     private string _trustDomain = "";
 
-    /// <summary>The state of the last services that were offered; null if all must be offered.</summary>
-    private ClusterState? _observed;
+    /// <summary>The catalog of the last services that were offered; null if all must be offered.</summary>
+    private CatalogBaseline? _observed;
 
     /// <summary>The last list of exported services.</summary>
     public IReadOnlyList<string> Names => _list.Names;
@@ -47,7 +47,7 @@ internal sealed class PeerExporter(PeerSessionOptions options, PeerOutbox outbox
     private void ObserveCatalog(ClusterState state, string trustDomain, ExportEncoder encoder)
     {
         CatalogDelta? delta = _observed is null || trustDomain != _trustDomain ? null : state.FindChangesSince(_observed);
-        (_observed, _trustDomain) = (state, trustDomain);
+        (_observed, _trustDomain) = (new CatalogBaseline(state), trustDomain);
         if (delta is { Services.Count: 0, MeshServices.Count: 0, ConfigEntries.Count: 0 }) return;
 
         ExportList before = _list;
