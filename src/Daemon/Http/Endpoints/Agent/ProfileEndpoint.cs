@@ -60,6 +60,8 @@ internal sealed class ProfileEndpoint(Func<AgentConfig> config, AgentAuthorizati
                 exchange.Text(StatusCodes.Status200OK, string.Join('\0', Environment.GetCommandLineArgs()));
                 break;
             case "heap":
+                // A full GC pauses the agent, so read permission alone must not cause one.
+                if (exchange.Query.Get("gc") == "1" && config().Node.EnableDebug) GC.Collect();
                 Send(exchange, ProcessProfiles.Heap());
                 break;
             case "goroutine":
