@@ -34,5 +34,11 @@ internal static class AccessErrors
     /// <param name="kind">The type of the ACL object, such as <c>binding rule</c>.</param>
     public static string DescribeMissingObject(string kind) => $"Requested {kind} does not exist: {NotFound}";
 
-    public static bool IsDisabled(string error) => error.Contains(Disabled, StringComparison.Ordinal);
+    /// <summary>Matches the whole message, because this error turns off an agent's ACL checks, and other errors may quote input.</summary>
+    public static bool IsDisabled(string error)
+    {
+        ReadOnlySpan<char> message = error;
+        while (message.StartsWith(RpcErrors.MakingCallPrefix)) message = message[RpcErrors.MakingCallPrefix.Length..];
+        return message is Disabled;
+    }
 }
