@@ -9,9 +9,9 @@ using Consul.Fast.Daemon.Text;
 namespace Consul.Fast.Daemon.Envoy.Resources;
 
 /// <summary>An encoded resource. Resources with the same content are equal. Immutable.</summary>
-/// <param name="children">The endpoints that a cluster needs, or the routes that a listener needs.</param>
-internal sealed class XdsResource(string name, ResourceBytes bytes, IReadOnlyList<string> children, string version)
-    : IEquatable<XdsResource>
+/// <param name="Children">The endpoints that a cluster needs, or the routes that a listener needs.</param>
+/// <param name="Version">The content's hash, which <see cref="WithGeneration"/> prefixes. The hash of a listener's rules follows.</param>
+internal sealed record XdsResource(string Name, ResourceBytes Bytes, IReadOnlyList<string> Children, string Version)
 {
     /// <summary>Precedes the hash of a listener's rules in its version. Only hashes of the same release are comparable.</summary>
     private static readonly string s_rulesMarker = $"+{ConsulVersion.Product.Replace('-', '.')}+";
@@ -20,11 +20,6 @@ internal sealed class XdsResource(string name, ResourceBytes bytes, IReadOnlyLis
         : this(name, new ResourceBytes(encoded), children, Convert.ToHexStringLower(SHA256.HashData(encoded)))
     {
     }
-
-    public string Name => name;
-
-    /// <summary>The hash of the content, which <see cref="WithGeneration"/> prefixes. That of a listener's rules follows it.</summary>
-    public string Version => version;
 
     /// <summary>Whether this is a listener that authenticates its clients, and so enforces intentions.</summary>
     public bool IsProtected { get; init; }
@@ -36,11 +31,7 @@ internal sealed class XdsResource(string name, ResourceBytes bytes, IReadOnlyLis
     public XdsResource? Alternative { get; init; }
 
     /// <inheritdoc cref="ResourceBytes.Join"/>
-    public ReadOnlySpan<byte> Encoded => bytes.Join();
-
-    public IReadOnlyList<string> Children => children;
-
-    private ResourceBytes Bytes => bytes;
+    public ReadOnlySpan<byte> Encoded => Bytes.Join();
 
     /// <summary>Encodes a resource, and reads its name and its children from the JSON, whose members must be in snake case.</summary>
     /// <exception cref="ResourceException">The JSON does not fit the type.</exception>
@@ -62,9 +53,9 @@ internal sealed class XdsResource(string name, ResourceBytes bytes, IReadOnlyLis
     {
         XdsResource complete = Create(ResourceType.Listener, listener);
         XdsResource? withoutLogs = ListenerJson.RemoveAccessLogs(listener) ? CreateListener(listener, access) : null;
-        return new XdsResource(complete.Name, complete.Bytes, complete.Children, complete.Version + s_rulesMarker + access.HashRules())
+        return complete with
         {
-            IsProtected = complete.IsProtected,
+            Version = complete.Version + s_rulesMarker + access.HashRules(),
             Access = access,
             Alternative = withoutLogs,
         };
@@ -78,25 +69,18 @@ internal sealed class XdsResource(string name, ResourceBytes bytes, IReadOnlyLis
 
     /// <summary>Returns whether a version of this listener is known to have other rules, whatever its certificates.</summary>
     public bool HasOtherRulesThan(string otherVersion) =>
-        otherVersion.Split(s_rulesMarker) is [_, string rules] && !version.EndsWith(s_rulesMarker + rules, StringComparison.Ordinal);
+        otherVersion.Split(s_rulesMarker) is [_, string rules] && !Version.EndsWith(s_rulesMarker + rules, StringComparison.Ordinal);
 
     /// <summary>Returns the same content with the version <c>GENERATION-HASH</c>.</summary>
-    public XdsResource WithGeneration(ulong generation) => new(name, bytes, children, $"{generation}-{version}")
-    {
-        IsProtected = IsProtected,
-        Access = Access,
-        Alternative = Alternative?.WithGeneration(generation),
-    };
+    public XdsResource WithGeneration(ulong generation) =>
+        this with { Version = $"{generation}-{Version}", Alternative = Alternative?.WithGeneration(generation) };
 
-    public XdsResource WithAlternative(XdsResource alternative) => new(name, bytes, children, version) { Alternative = alternative };
+    public XdsResource WithAlternative(XdsResource alternative) => this with { Alternative = alternative };
 
     /// <summary>Returns an equal resource that stores no copy of the certificates and keys that its sibling has too.</summary>
-    public XdsResource WithSharedCertificates(XdsResource? sibling) =>
-        new(name, bytes.SharePemBlocks(sibling?.Bytes), children, version) { IsProtected = IsProtected };
+    public XdsResource WithSharedCertificates(XdsResource? sibling) => this with { Bytes = Bytes.SharePemBlocks(sibling?.Bytes) };
 
     public bool Equals(XdsResource? other) => Version == other?.Version;
-
-    public override bool Equals(object? obj) => Equals(obj as XdsResource);
 
     public override int GetHashCode() => Version.GetHashCode(StringComparison.Ordinal);
 }
