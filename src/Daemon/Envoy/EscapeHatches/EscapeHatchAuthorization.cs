@@ -21,7 +21,7 @@ internal sealed partial class EscapeHatchAuthorization(AclConfig config, TimePro
     /// </param>
     public bool Allows(Authorizer authorizer, NodeService service, ClusterState? state = null)
     {
-        if (authorizer == Authorizer.ManageAll || service.Proxy is { Config: null, Upstreams: null }) return true;
+        if (authorizer == Authorizer.ManageAll || service.Proxy is { Config: null, Upstreams: null, EnvoyExtensions: null }) return true;
         IEnumerable<EscapeHatchUse> uses = EscapeHatchUse.Find(service.Proxy);
         if (state is not null)
         {

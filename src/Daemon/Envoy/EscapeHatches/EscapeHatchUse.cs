@@ -18,15 +18,22 @@ internal readonly record struct EscapeHatchUse(string Name, object? Value)
     ];
 
     public static IEnumerable<EscapeHatchUse> Find(ServiceProxy proxy) =>
-        Find(proxy.Config).Concat((proxy.Upstreams ?? []).SelectMany(static upstream => Find(upstream.Config)));
+        Find(proxy.Config).Concat((proxy.Upstreams ?? []).SelectMany(static upstream => Find(upstream.Config)))
+            .Concat(Find(proxy.EnvoyExtensions));
 
     public static IEnumerable<EscapeHatchUse> Find(IConfigEntry? entry) => entry switch
     {
-        ProxyConfigEntry proxies => Find(proxies.Config),
+        ProxyConfigEntry proxies => Find(proxies.Config).Concat(Find(proxies.EnvoyExtensions)),
         ServiceConfigEntry defaults => (defaults.UpstreamConfig?.Overrides ?? []).Append(defaults.UpstreamConfig?.Defaults)
             .SelectMany(Find).Concat(Find(defaults.EnvoyExtensions)),
         _ => [],
     };
+
+    /// <summary>Compares an extension's arguments by content, so that the copy in a registration equals its config entry's.</summary>
+    public bool Equals(EscapeHatchUse other) =>
+        Name == other.Name && (Value is FreeMap map ? FreeMap.Same(map, other.Value as FreeMap) : Equals(Value, other.Value));
+
+    public override int GetHashCode() => Name.GetHashCode(StringComparison.Ordinal);
 
     /// <summary>Finds every spelling of a key, also one that another spelling hides, because a merge may remove the other.</summary>
     private static IEnumerable<EscapeHatchUse> Find(FreeMap? config) =>
@@ -45,5 +52,5 @@ internal readonly record struct EscapeHatchUse(string Name, object? Value)
     private static IEnumerable<EscapeHatchUse> Find(IReadOnlyList<EnvoyExtension>? extensions) =>
         from extension in extensions ?? []
         where extension.Name is "builtin/lua" or "builtin/wasm"
-        select new EscapeHatchUse(extension.Name, extension);
+        select new EscapeHatchUse(extension.Name, extension.Arguments);
 }

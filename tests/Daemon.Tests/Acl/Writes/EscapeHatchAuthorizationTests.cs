@@ -19,6 +19,7 @@ public sealed partial class EscapeHatchAuthorizationTests
     private const string Catalog = """{"Node":"n1","Address":"10.0.0.1","Service":{"Service":"web-proxy",""" + Proxy;
     private const string Defaults = """{"Kind":"service-defaults","Name":"web",""";
     private const string Tracing = """ "Config":{"envoy_tracing_json":"{}"}""";
+    private const string Lua = """ "EnvoyExtensions":[{"Name":"builtin/lua","Arguments":{"Listener":"inbound","Script":"one"}}]""";
     private const string Upstream = """ "Upstreams":[{"DestinationName":"db","LocalBindPort":1,"Config":{"EnvoyClusterJSON":"{}"}}]""";
 
     private static readonly AclConfig s_lenient = new() { Enabled = true, DefaultPolicy = "deny" };
@@ -30,6 +31,9 @@ public sealed partial class EscapeHatchAuthorizationTests
     [InlineData("agent/service/register", """{"Name":"web","Port":1,"Connect":{"SidecarService":{"Port":21000,"Proxy":{""" + Upstream + "}}}}")]
     [InlineData("agent/service/register", """{"Name":"web-gateway","Kind":"mesh-gateway","Port":1,"Proxy":{""" + Tracing + "}}", true)]
     [InlineData("catalog/register", Catalog + Tracing + "}}}")]
+    [InlineData("agent/service/register", """{"Name":"web-proxy",""" + Proxy + Lua + "}}")]
+    [InlineData("catalog/register", Catalog + Lua + "}}}")]
+    [InlineData("txn", """[{"Service":{"Verb":"set","Node":"n1","Service":{"Service":"web-proxy",""" + Proxy + Lua + "}}}}]")]
     [InlineData("catalog/register", Catalog + Upstream + "}}}")]
     [InlineData("txn", """[{"Service":{"Verb":"set","Node":"n1","Service":{"Service":"web-proxy",""" + Proxy + Tracing + "}}}}]")]
     [InlineData("config", Defaults + """ "UpstreamConfig":{"Defaults":{"EnvoyListenerJSON":"{}"}}}""")]
@@ -59,6 +63,18 @@ public sealed partial class EscapeHatchAuthorizationTests
         string secret = await agent.SecretAsync(Team), merged = Catalog + Tracing + "," + Upstream + "}}}";
         Assert.Equal(200, (await agent.SendAsync("PUT", "/v1/catalog/register", merged, secret)).Status);
         Assert.Equal(403, (await agent.SendAsync("PUT", "/v1/catalog/register", merged.Replace("\"{}\"", "\"{ }\"", StringComparison.Ordinal), secret)).Status);
+    }
+
+    [Theory]
+    [InlineData(Defaults)]
+    [InlineData("""{"Kind":"proxy-defaults","Name":"global",""")]
+    public async Task Extension_of_a_config_entry_needs_no_further_permission(string entry)
+    {
+        await using GuardedAgent agent = await GuardedAgent.StartAsync(s_restricted);
+        await agent.ManageAsync("PUT", "/v1/config", entry + Lua + "}");
+        string secret = await agent.SecretAsync(Team), merged = Catalog + Lua + "}}}";
+        Assert.Equal(200, (await agent.SendAsync("PUT", "/v1/catalog/register", merged, secret)).Status);
+        Assert.Equal(403, (await agent.SendAsync("PUT", "/v1/catalog/register", merged.Replace("one", "two", StringComparison.Ordinal), secret)).Status);
     }
 
     [Fact]
