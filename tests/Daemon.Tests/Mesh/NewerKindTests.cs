@@ -143,9 +143,9 @@ public sealed class NewerKindTests
         await using TestServer server = await TestServer.StartAsync();
         Assert.Equal(200, (await server.PutAsync("/v1/config", Gateway)).Status);
         Assert.Empty((await server.PortServices.CallAsync(ConfigEntryMethods.List, new ConfigEntryQuery())).Value.Entries);
-        Assert.Empty((await server.PortServices.CallAsync(ConfigEntryMethods.ListAll, new ConfigEntryListAllRequest())).Value);
+        Assert.Empty((await server.PortServices.CallAsync(ConfigEntryMethods.ListAll, new ConfigEntryListAllRequest())).Value.Entries);
         var current = new ConfigEntryListAllRequest { Kinds = ConfigEntryKinds.Replicated };
-        Assert.Single((await server.PortServices.CallAsync(ConfigEntryMethods.ListAll, current)).Value);
+        Assert.Single((await server.PortServices.CallAsync(ConfigEntryMethods.ListAll, current)).Value.Entries);
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using Consul.Fast.Net.MsgPack;
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.Records;
+using Consul.Fast.Storage.State.Downgrade;
 
 namespace Consul.Fast.Daemon.Rpc;
 
@@ -28,11 +29,11 @@ internal static class ConfigEntryForms
         });
 
     /// <summary>A list of entries of mixed kinds.</summary>
-    public static readonly ReplyForm<IReadOnlyList<IConfigEntry>> OfAllKinds = Wrapped<IReadOnlyList<IConfigEntry>>(
+    public static readonly ReplyForm<ReplicatedEntries> OfAllKinds = Wrapped<ReplicatedEntries>(
         static (writer, reply) =>
         {
-            writer.WriteInt64(reply.Value.Count);
-            foreach (IConfigEntry entry in reply.Value)
+            writer.WriteInt64(reply.Value.Entries.Count);
+            foreach (IConfigEntry entry in reply.Value.Entries)
             {
                 writer.WriteString(entry.EntryKind);
                 ConfigEntryCodec.Write(writer, entry);
@@ -40,17 +41,7 @@ internal static class ConfigEntryForms
 
             WriteMetadata(writer, reply.Meta);
         },
-        static (ref reader) =>
-        {
-            long count = reader.ReadInt64();
-            var entries = new List<IConfigEntry>();
-            while (entries.Count < count && !reader.Failed)
-            {
-                if (ConfigEntryCodec.Read(ref reader, reader.ReadString()) is { } entry) entries.Add(entry);
-            }
-
-            return RpcResult<IReadOnlyList<IConfigEntry>>.Ok(entries, s_metadata.Read(ref reader).Meta);
-        });
+        ReadReplicated);
 
     /// <summary>A list of entries of one kind. The kind is encoded even if the list is empty.</summary>
     public static readonly ReplyForm<ConfigEntryList> OfOneKind = Wrapped<ConfigEntryList>(WriteList, ReadList);
@@ -67,6 +58,23 @@ internal static class ConfigEntryForms
         });
 
     private static void WriteMetadata(MsgPackWriter writer, in QueryMeta meta) => s_metadata.Write(writer, RpcResult<bool>.Ok(true, meta));
+
+    private static RpcResult<ReplicatedEntries> ReadReplicated(ref MsgPackReader reader)
+    {
+        List<IConfigEntry> entries = [], omitted = [];
+        var warnings = new HashSet<string>(StringComparer.Ordinal);
+        for (long left = reader.ReadInt64(); left > 0; left--)
+        {
+            string kind = reader.ReadString();
+            MsgPackReader start = reader;
+            if (ConfigEntryCodec.Read(ref reader, kind) is not { } entry || reader.Failed) break;
+            if (UnknownEntryFields.Restrict(start.ReadEncoded(), entry, warnings) is { } retained) entries.Add(retained);
+            else omitted.Add(entry);
+        }
+
+        var list = new ReplicatedEntries(entries) { Omitted = omitted, Warnings = warnings };
+        return RpcResult<ReplicatedEntries>.Ok(list, s_metadata.Read(ref reader).Meta);
+    }
 
     private static void WriteList(MsgPackWriter writer, RpcResult<ConfigEntryList> reply)
     {
@@ -112,3 +120,13 @@ internal static class ConfigEntryForms
 
 /// <summary>Config entries of one kind, sorted by name.</summary>
 internal sealed record ConfigEntryList(string Kind, IReadOnlyList<IConfigEntry> Entries);
+
+/// <summary>The config entries that a secondary datacenter replicates. The decoder restricts those that have unknown fields.</summary>
+internal sealed record ReplicatedEntries(IReadOnlyList<IConfigEntry> Entries)
+{
+    /// <summary>The received entries of which no part may be stored.</summary>
+    public IReadOnlyList<IConfigEntry> Omitted { get; init; } = [];
+
+    /// <summary>Describes what the decoder has dropped or changed.</summary>
+    public IReadOnlyCollection<string> Warnings { get; init; } = [];
+}

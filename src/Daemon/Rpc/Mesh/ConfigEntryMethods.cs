@@ -61,13 +61,14 @@ internal static class ConfigEntryMethods
         },
     };
 
-    public static readonly ServiceMethod<ConfigEntryListAllRequest, IReadOnlyList<IConfigEntry>> ListAll = new(
+    public static readonly ServiceMethod<ConfigEntryListAllRequest, ReplicatedEntries> ListAll = new(
         "ConfigEntry.ListAll", MethodRoute.Read, RpcScheduling.ThreadPool,
         ConfigEntryListAllRequestCodec.Write, ConfigEntryListAllRequestCodec.Read, ConfigEntryForms.OfAllKinds)
     {
         Access = new("service:read or intention:read, by kind")
         {
-            Filter = static (filter, entries) => ConfigEntryAuthorization.Shown(filter, entries),
+            Filter = static (filter, list) => ConfigEntryAuthorization.Shown(filter, list.Entries) is var shown
+                && ReferenceEquals(shown, list.Entries) ? list : list with { Entries = shown },
         },
     };
 

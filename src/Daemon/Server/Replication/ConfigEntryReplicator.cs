@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Consul.Fast.Consensus;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Storage.ConfigEntries;
@@ -22,6 +23,9 @@ internal sealed class ConfigEntryReplicator(IServerContext server, CommandPropos
     /// <summary>Whether the last round found that the token cannot read every entry.</summary>
     private bool _isRestricted;
 
+    /// <summary>The warnings of the last round, which are not logged again.</summary>
+    private IReadOnlyCollection<string> _warnings = [];
+
     /// <inheritdoc/>
     public string Name => "config-entries";
 
@@ -33,18 +37,21 @@ internal sealed class ConfigEntryReplicator(IServerContext server, CommandPropos
     {
         var request = new ConfigEntryListAllRequest { Kinds = ConfigEntryKinds.Replicated, AllowStale = true, Cancellation = leading };
         if (_isRestricted) request.MaxQueryTime = s_restrictedWait;
-        RpcResult<IReadOnlyList<IConfigEntry>> listed = await primary.WatchAsync(ConfigEntryMethods.ListAll, request);
+        RpcResult<ReplicatedEntries> listed = await primary.WatchAsync(ConfigEntryMethods.ListAll, request);
         if (listed.Error is { } unlisted)
             return ReplicationError.FromRpc("failed to retrieve remote config entries", "service:read", unlisted);
         if (leading.IsCancellationRequested) return null;
+        foreach (string warning in listed.Value.Warnings.Except(_warnings)) ReplicationLog.EntryRestricted(logger, warning);
+        _warnings = listed.Value.Warnings;
         IReadOnlyList<IConfigEntry> local = server.Store.Current.ConfigEntries(ConfigEntryKinds.Replicated, watches: null).Value;
-        List<IConfigEntry> remote = [.. listed.Value];
-        foreach (IConfigEntry missing in local.ExceptBy(listed.Value.Select(GetKey), GetKey))
+        List<IConfigEntry> remote = [.. listed.Value.Entries];
+        foreach (IConfigEntry missing in local.ExceptBy(listed.Value.Entries.Concat(listed.Value.Omitted).Select(GetKey), GetKey))
         {
             (IConfigEntry? found, ReplicationError? error) =
                 await ConfigEntryLookup.FindAsync(primary, missing.EntryKind, missing.Name, leading);
             if (error is not null) return error;
-            if (found is not null) remote.Add(found);
+            // Only listed entries are checked for unknown fields, so the local version stays until a list has the entry.
+            if (found is not null) remote.Add(missing);
         }
 
         long start = Stopwatch.GetTimestamp();

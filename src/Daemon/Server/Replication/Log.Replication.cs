@@ -19,6 +19,9 @@ internal static partial class ReplicationLog
     [LoggerMessage(5584, LogLevel.Debug, "replicated from the primary datacenter: type={Kind} changes={Changes} index={Index}")]
     public static partial void ReplicatedAll(ILogger logger, string kind, int changes, ulong index);
 
+    [LoggerMessage(5585, LogLevel.Warning, "the primary datacenter uses settings that this version does not support: {Warning}")]
+    public static partial void EntryRestricted(ILogger logger, string warning);
+
     [LoggerMessage(5586, LogLevel.Warning,
         "KV replication retains keys that the source lacks: prefix={Prefix} keys={Keys} reason=\"{Reason}\"")]
     public static partial void KeysRetained(ILogger logger, string prefix, int keys, string reason);

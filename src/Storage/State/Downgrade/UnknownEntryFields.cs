@@ -4,7 +4,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.State.Downgrade;
 
-/// <summary>Finds the fields of a config entry that are lost when an encoded <see cref="ConfigEntryRequest"/> is decoded.</summary>
+/// <summary>Finds the fields of a config entry that are lost when it is decoded.</summary>
 public static class UnknownEntryFields
 {
     /// <summary>Returns the names of the lost fields that are neither empty nor derived.</summary>
@@ -14,6 +14,23 @@ public static class UnknownEntryFields
         var known = new LevelBuffer();
         ConfigEntryRequestCodec.Write(new MsgPackWriter(known), decoded);
         return Find(original, known.WrittenSpan).Except(GetDerived(decoded.Entry)).AllNames.Distinct();
+    }
+
+    /// <summary>Restricts an entry as a restore does, so that it allows no more without its lost fields.</summary>
+    /// <param name="original">The entry as <see cref="ConfigEntryCodec"/> has read it.</param>
+    /// <param name="warnings">Receives a line for the lost fields, and one for each change.</param>
+    /// <returns>Null if the entry must be left out.</returns>
+    public static IConfigEntry? Restrict(ReadOnlySpan<byte> original, IConfigEntry decoded, ISet<string> warnings)
+    {
+        ArgumentNullException.ThrowIfNull(warnings);
+        var known = new LevelBuffer();
+        ConfigEntryCodec.Write(new MsgPackWriter(known), decoded);
+        UnknownFields unknown = UnknownFields.Find(GetMap(original), GetMap(known.WrittenSpan));
+        if (!unknown.Any) return decoded;
+        var report = new DowngradeReport();
+        IConfigEntry? retained = new ConfigEntryDowngrade(decoded, unknown.Except(GetDerived(decoded)), report).Apply();
+        warnings.UnionWith(report.Lines);
+        return retained;
     }
 
     /// <inheritdoc cref="UnknownFields.Find(ReadOnlySpan{byte}, ReadOnlySpan{byte})"/>
@@ -33,7 +50,12 @@ public static class UnknownEntryFields
     {
         var request = new MsgPackReader(new MsgPackReader(encoded).ReadBytesInPlace(out _));
         request.Skip();
-        if (!UnknownFields.TryGetValue(request.ReadEncoded(), "Entry"u8, out ReadOnlySpan<byte> entry)) return default;
+        return UnknownFields.TryGetValue(request.ReadEncoded(), "Entry"u8, out ReadOnlySpan<byte> entry) ? GetMap(entry) : default;
+    }
+
+    /// <summary>A <c>proxy-defaults</c> entry wraps its map in a byte string.</summary>
+    private static ReadOnlySpan<byte> GetMap(ReadOnlySpan<byte> entry)
+    {
         var reader = new MsgPackReader(entry);
         return reader.Peek() == MsgPackKind.Map ? entry : reader.ReadBytesInPlace(out _);
     }

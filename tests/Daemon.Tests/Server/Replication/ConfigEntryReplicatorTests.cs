@@ -1,8 +1,13 @@
+using System.Buffers;
+using System.Text;
 using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Server;
 using Consul.Fast.Daemon.Server.Replication;
+using Consul.Fast.Daemon.Tests.Pools;
 using Consul.Fast.Daemon.Tests.Server.Forwarding;
+using Consul.Fast.Net.MsgPack;
 using Consul.Fast.Storage.ConfigEntries;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -18,6 +23,7 @@ public sealed class ConfigEntryReplicatorTests : IAsyncLifetime
     private TestServer _server = null!;
     private TestPort _primary = null!;
     private string? _listError;
+    private (string Known, string Unknown)? _renamedField;
 
     /// <summary>An entry that exists in the primary datacenter but is omitted from its list reply.</summary>
     private IConfigEntry? _unlisted;
@@ -26,9 +32,9 @@ public sealed class ConfigEntryReplicatorTests : IAsyncLifetime
     {
         _server = await TestServer.StartAsync(datacenter: "dc2", routing: new PrimaryRouting(isEnabled: false, "dc2", "dc1", static () => false));
         _primary = TestPort.Open(new MethodTable()
-            .Serve(ConfigEntryMethods.ListAll, _ => new(_listError is null
-                ? RpcResult<IReadOnlyList<IConfigEntry>>.Ok([.. _there], new QueryMeta(7, 0, KnownLeader: true))
-                : RpcResult<IReadOnlyList<IConfigEntry>>.Fail(_listError)))
+            .Serve(CreateNewerListAll(), _ => new(_listError is null
+                ? RpcResult<ReplicatedEntries>.Ok(new([.. _there]), new QueryMeta(7, 0, KnownLeader: true))
+                : RpcResult<ReplicatedEntries>.Fail(_listError)))
             .Serve(ConfigEntryMethods.Get, request => new(RpcResult<IConfigEntry?>.Ok(request.Name == _unlisted?.Name ? _unlisted : null))));
         _server.Datacenters.Add("dc1", "n1", _primary.Address);
     }
@@ -110,6 +116,54 @@ public sealed class ConfigEntryReplicatorTests : IAsyncLifetime
         _unlisted = s_ownOnly;
         Assert.Null(await ReplicateAsync());
         Assert.Equal(["service-defaults/own"], Names());
+    }
+
+    [Fact]
+    public async Task Listener_with_unknown_TLS_settings_is_removed_and_logged_once()
+    {
+        IngressListener[] listeners = [new(443, "tcp", [new("web", null, null)])];
+        _there.AddRange([new IngressGatewayConfigEntry { Name = "edge", Tls = new(Enabled: true), Listeners = listeners }, s_ownOnly]);
+        _renamedField = ("Enabled", "Unknown");
+        var log = new LogLines();
+        var replicator = new ConfigEntryReplicator(_server, _server.Commands, log);
+        var primary = new PrimaryReader(_server, _server.OtherDatacenters, static () => "", NullLogger.Instance);
+        Assert.Null(await replicator.ReplicateAsync(primary, default));
+        ulong written = _server.Raft.LastIndex;
+        Assert.Null(await replicator.ReplicateAsync(primary, default));
+
+        Assert.Equal(written, _server.Raft.LastIndex);
+        Assert.Equal(["ingress-gateway/edge", "service-defaults/own"], Names());
+        Assert.Empty(((IngressGatewayConfigEntry)_server.Store.Current.ConfigEntry("ingress-gateway", "edge", null).Value!).Listeners!);
+        Assert.Single(log.Lines, static line => line.EndsWith("edge: removed the listener on port 443 (unsupported: Unknown)", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Intentions_whose_sources_have_all_moved_to_another_partition_are_deleted()
+    {
+        var source = new SourceIntention { Name = "web", Action = "allow" };
+        await StoreAsync(new ServiceIntentionsConfigEntry { Name = "db", Sources = [source] });
+        _there.Add(_unlisted = new ServiceIntentionsConfigEntry { Name = "db", Sources = [source with { Description = "other" }] });
+        _renamedField = ("Description", "Partition");
+        Assert.Null(await ReplicateAsync());
+        Assert.Empty(Names());
+    }
+
+    /// <summary>Serves the list as a newer version would, with <see cref="_renamedField"/> under a name that this version lacks.</summary>
+    private ServiceMethod<ConfigEntryListAllRequest, ReplicatedEntries> CreateNewerListAll()
+    {
+        var real = ConfigEntryMethods.ListAll;
+        return new(real.Name, real.Route, RpcScheduling.ThreadPool, real.WriteRequest, real.ReadRequest, Write, real.ReadReply) { Access = real.Access };
+
+        void Write(MsgPackWriter writer, RpcResult<ReplicatedEntries> reply)
+        {
+            var buffer = new ArrayBufferWriter<byte>();
+            real.WriteReply(new MsgPackWriter(buffer), reply);
+            string encoded = Encoding.Latin1.GetString(new MsgPackReader(buffer.WrittenSpan).ReadBytesInPlace(out _));
+            if (_renamedField is var (known, unknown)) encoded = encoded.Replace(EncodeKey(known), EncodeKey(unknown), StringComparison.Ordinal);
+            writer.WriteBytes(Encoding.Latin1.GetBytes(encoded));
+        }
+
+        static string EncodeKey(string name) => (char)(0xa0 | name.Length) + name;
     }
 
     private ValueTask<ReplicationError?> ReplicateAsync() => new ConfigEntryReplicator(_server, _server.Commands, NullLogger.Instance)

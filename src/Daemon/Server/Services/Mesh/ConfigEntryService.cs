@@ -125,13 +125,13 @@ internal sealed class ConfigEntryService(IServerContext server, BlockingQuery qu
         });
     }
 
-    private ValueTask<RpcResult<IReadOnlyList<IConfigEntry>>> ListAllAsync(ConfigEntryListAllRequest request) => queries.RunAsync(
+    private ValueTask<RpcResult<ReplicatedEntries>> ListAllAsync(ConfigEntryListAllRequest request) => queries.RunAsync(
         request,
         request.Kinds is { Count: > 0 } kinds ? kinds : s_oldKinds,
         static (ClusterState state, IReadOnlyList<string> kinds, WatchSet? watches) =>
         {
             QueryResult<IReadOnlyList<IConfigEntry>> found = state.ConfigEntries(kinds, watches);
-            return new QueryOutcome<IReadOnlyList<IConfigEntry>>(found.Index, found.Value);
+            return new QueryOutcome<ReplicatedEntries>(found.Index, new ReplicatedEntries(found.Value));
         });
 
     private ValueTask<RpcResult<ServiceConfigResponse>> ResolveAsync(ServiceConfigRequest request) =>
