@@ -130,6 +130,23 @@ public sealed class StateLevelPolicyTests : IAsyncLifetime
         Assert.True(_server.Store.Current.NodeService("far", "web") is { Port: 80, Ports: [{ Name: "a" }] });
     }
 
+    [Theory]
+    [InlineData(SystemMetadataEntry.CreatedAtLevel, "3")]
+    [InlineData(SystemMetadataEntry.OlderServers, "0=1000")]
+    [InlineData(SystemMetadataEntry.OlderServers, "")]
+    public async Task Single_server_from_the_level_3_release_holds_only_higher_levels_for_an_hour(string key, string value)
+    {
+        await _server.Commands.ProposeAsync(new SystemMetadataRequest { Op = SystemMetadataRequest.Upsert, Entry = new(key, value) });
+        await InheritAsync();
+        Assert.Equal((3, null), await _server.Levels.RaiseAsync(new StateFeature(3, "gadgets"), RaiseCause.Write));
+        var newer = new StateFeature(4, "widgets");
+        Assert.Contains("before 2030-01-01T01:00:00Z", (await _server.Levels.RaiseAsync(newer, RaiseCause.Write)).Error, StringComparison.Ordinal);
+
+        _time.Advance(OlderServers.HoldTime);
+        Assert.Null(await _server.Levels.RecordServersAsync());
+        Assert.Equal((4, null), await _server.Levels.RaiseAsync(newer, RaiseCause.Write));
+    }
+
     [Fact]
     public async Task Inherited_cluster_stores_and_restores_a_mesh_rule_at_level_zero()
     {
@@ -198,6 +215,7 @@ public sealed class StateLevelPolicyTests : IAsyncLifetime
         Assert.Equal(200, (await fresh.PutAsync("/v1/snapshot", fromInherited)).Status);
         Assert.Equal((200, 0), ((await fresh.PutAsync("/v1/catalog/register", Located)).Status, fresh.Levels.Level));
         Assert.Equal((200, 1), ((await fresh.PutAsync("/v1/config", NewerEntry)).Status, fresh.Levels.Level));
+        Assert.Null(OlderServers.Read(fresh.Store.Current).FindHold(StateFeature.SupportedLevel, _time.GetUtcNow()));
     }
 
     [Fact]

@@ -19,6 +19,8 @@ internal sealed class OlderServers
     /// <summary>Takes the place of the time while such a server is still a member.</summary>
     private const long StillMember = 0;
 
+    private const long LongAgo = 1;
+
     /// <summary>The highest level of the first release that had state levels, and that did not write this record.</summary>
     private const int UnrecordedReleaseLevel = 2;
 
@@ -27,11 +29,17 @@ internal sealed class OlderServers
 
     private OlderServers(ImmutableSortedDictionary<int, long> replacedAt) => _replacedAt = replacedAt;
 
-    /// <summary>Reads the record. If it is missing from a cluster of an earlier version, older servers were members until now.</summary>
+    /// <summary>
+    /// Reads the record. If no release of this level has created the state or written the record, older servers were members until now.
+    /// A leader never sees them if all servers were upgraded together, as a single server is.
+    /// </summary>
     public static OlderServers Read(ClusterState state)
     {
-        if (state.SystemMetadata(SystemMetadataEntry.OlderServers, watches: null) is { } text) return Parse(text);
-        return GetCreatorLevel(state) > 0 ? None : None.WithMembers([state.Level == 0 ? 0 : UnrecordedReleaseLevel]);
+        int creator = GetCreatorLevel(state);
+        OlderServers record = state.SystemMetadata(SystemMetadataEntry.OlderServers, watches: null) is { } text ? Parse(text)
+            : creator > 0 ? None : None.WithMembers([state.Level == 0 ? 0 : UnrecordedReleaseLevel]);
+        int newest = record._replacedAt.Keys.Concat([creator, state.Level, UnrecordedReleaseLevel + 1]).Max();
+        return newest >= StateFeature.SupportedLevel ? record : record.WithMembers([newest]).WithThisRelease();
     }
 
     /// <summary>Returns whether a version that may not support a level has created the state, or has been a member.</summary>
@@ -49,6 +57,9 @@ internal sealed class OlderServers
     /// <summary>Marks the older ones among the given levels as members.</summary>
     public OlderServers WithMembers(IEnumerable<int> levels) => new(_replacedAt.SetItems(
         levels.Where(static level => level < StateFeature.SupportedLevel).Select(static level => KeyValuePair.Create(level, StillMember))));
+
+    /// <summary>Adds a row for this release's level, which holds nothing back, and shows that the upgrade to it is recorded.</summary>
+    public OlderServers WithThisRelease() => new(_replacedAt.SetItem(StateFeature.SupportedLevel, LongAgo));
 
     /// <summary>Marks all members as replaced.</summary>
     public OlderServers WithMembersReplaced(DateTimeOffset now) => new(_replacedAt.SetItems(

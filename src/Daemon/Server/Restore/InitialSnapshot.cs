@@ -108,7 +108,7 @@ internal sealed class InitialSnapshot : IDisposable
         [
             // The first leader assigns a new ID.
             StateWithMetadata.CreateEntry(SystemMetadataEntry.ClusterId, ""),
-            StateWithMetadata.CreateEntry(SystemMetadataEntry.OlderServers, OlderServers.None.Format()),
+            StateWithMetadata.CreateEntry(SystemMetadataEntry.OlderServers, OlderServers.None.WithThisRelease().Format()),
             StateWithMetadata.CreateEntry(SystemMetadataEntry.RestoreGrace, ""),
             new SystemMetadataEntry(SystemMetadataEntry.LastRestore, "", Index, Index),
             .. _pause,

@@ -123,7 +123,8 @@ internal sealed class SnapshotService(
         await using var complete = new StateWithMetadata(leveled,
         [
             RestoreMarker.CreatePlaceholder(read.Meta.Index),
-            StateWithMetadata.CreateEntry(SystemMetadataEntry.OlderServers, OlderServers.Read(server.Store.Current).Format()),
+            StateWithMetadata.CreateEntry(
+                SystemMetadataEntry.OlderServers, OlderServers.Read(server.Store.Current).WithThisRelease().Format()),
             .. pausesPeerings ? [RestoredPeerings.CreatePause(read.Meta.Index)] : (SystemMetadataEntry[])[],
         ]);
         _readiness.IsRestoring = true;
