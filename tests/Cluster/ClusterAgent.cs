@@ -64,6 +64,8 @@ internal sealed class ClusterAgent : IAsyncDisposable
     /// <summary>The running agent's server role.</summary>
     public ServerNode Server => _instance!.Server!;
 
+    public SlowLogStore RaftLog => _instance!.RaftLog!;
+
     /// <summary>The virtual duration of each sync of the Raft log, until the agent stops.</summary>
     public TimeSpan DiskDelay
     {

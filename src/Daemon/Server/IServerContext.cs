@@ -23,6 +23,9 @@ internal interface IServerContext
     /// <summary>Resolves tokens to their permissions.</summary>
     ITokenResolver Tokens => OpenAccess.Instance;
 
+    /// <summary>Null without ACLs, because no permission then depends on the state.</summary>
+    WriteOrder? WriteOrder => null;
+
     /// <summary>The sink for the services' metrics.</summary>
     IMetrics Metrics => NoMetrics.Instance;
 
@@ -39,7 +42,7 @@ internal interface IServerContext
 
     string NodeName { get; }
 
-    /// <summary>True while this server is the leader and has established leadership. Consistent reads wait for this.</summary>
+    /// <summary>True while this server is the leader and has established leadership. Reads and writes wait for this.</summary>
     bool ConsistentReadReady { get; }
 
     /// <summary>True once the server has started to leave. RPCs that need the leader are then rejected immediately.</summary>

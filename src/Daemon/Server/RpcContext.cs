@@ -15,7 +15,7 @@ internal sealed record RpcContext(
         server.Readiness.Changed += gate.Changes.Raise;
         server.Network.Servers.Changed += gate.Changes.Raise;
         var commands = new CommandProposer(
-            server.Consensus, new UnchangedWrites(server, gate), server.Levels, new CommandEnvelopes(server), gate);
+            server.Consensus, new UnchangedWrites(server, gate), server.Levels, new CommandEnvelopes(server), server.WriteOrder);
         var others = new DatacenterCaller(
             server.Network.Datacenters, server.Network.Pool, server.Config.Server.RpcHoldTimeout, IsLocalToken, server.Time,
             server.CreateLogger("agent.server.rpc"));

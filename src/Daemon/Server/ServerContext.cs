@@ -64,7 +64,11 @@ internal sealed class ServerContext(
 
     public string NodeName => agent.Config.Node.Name;
 
-    public bool ConsistentReadReady => Readiness.IsEstablished && !Readiness.IsRestoring;
+    public WriteOrder? WriteOrder { get; } = tokens.IsEnabled ? new WriteOrder(raft.Store) : null;
+
+    /// <remarks>The leader loop clears its flag asynchronously, so the flag alone may be from an earlier term.</remarks>
+    public bool ConsistentReadReady =>
+        Readiness.IsEstablished && !Readiness.IsRestoring && Consensus.Status is var status && status.AppliedTerm == status.Term;
 
     public bool IsLeaving => Readiness.IsLeaving;
 

@@ -125,8 +125,8 @@ public sealed class CoordinateTests : IAsyncLifetime
     {
         var point = new CoordinatePoint([0, 0, 0, 0, 0, 0, 0, 0], 1, 0, 0);
         ulong before = _server.Raft.Status.LastLogIndex;
-        for (int i = 0; i < 700; i++) _server.Coordinates.Add(new Coordinate($"x{i}", "", point));
-        _server.Coordinates.Add(new Coordinate("x0", "", point with { Error = 0.5 }));
+        for (int i = 0; i < 700; i++) _server.Coordinates.Add(new Coordinate($"x{i}", "", point), static () => true);
+        _server.Coordinates.Add(new Coordinate("x0", "", point with { Error = 0.5 }), static () => true);
         await _server.Coordinates.FlushAsync();
         await _server.Coordinates.FlushAsync();
         Assert.Equal(before + CoordinateLimits.BatchesMax, _server.Raft.Status.LastLogIndex);

@@ -70,8 +70,9 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
         if (acl is not null) access ??= new AclConfig { Enabled = true, DefaultPolicy = "deny" };
         Config = new AgentConfig { Node = new NodeConfig { Name = name, Datacenter = datacenter }, Server = options, Acl = access ?? new(), ApiVersion = version };
         if (access is { Enabled: true }) Tokens = new LocalTokenResolver(Config, Store, () => access.Tokens.AgentMaster, time, NullLogger.Instance);
+        if (Tokens.IsEnabled) WriteOrder = new WriteOrder(Store);
         Levels = new StateLevelGate(Raft, Store, id => FindLevelTags(id), () => SecondaryMembers, time, NullLogger.Instance);
-        Commands = new CommandProposer(Raft, levels: Levels, envelopes: new CommandEnvelopes(this));
+        Commands = new CommandProposer(Raft, levels: Levels, envelopes: new CommandEnvelopes(this), order: WriteOrder);
         Gate = new LeaderGate(this);
         Raft.Changed += Gate.Changes.Raise;
         Queries = new BlockingQuery(this, Gate);
@@ -108,6 +109,8 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
     }
 
     public StateLevelGate Levels { get; }
+
+    public WriteOrder? WriteOrder { get; }
 
     /// <summary>Returns the tags by which the gate judges a server of the Raft configuration. By default, every server is current.</summary>
     public Func<string, ServerTags?> FindLevelTags { get; set; } = static id => new ServerTags

@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Server.Services;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
@@ -61,7 +62,7 @@ internal readonly struct CatalogAuthorization(Authorizer authorizer, ClusterStat
 
     /// <summary>Returns whether a node may have an ID. If another node has that ID, the write deletes the other node.</summary>
     public bool MayTakeNodeId(string id, string name) =>
-        id.Length == 0 || state.FindNodeById(id) is not { } holder || holder.Name.Equals(name, StringComparison.OrdinalIgnoreCase)
+        id.Length == 0 || state.FindNodeById(id) is not { } holder || ReferenceEquals(holder, state.FindNodeByName(name))
         || authorizer.MayWrite(AccessResource.Node, holder.Name);
 
     /// <summary>
@@ -114,11 +115,7 @@ internal readonly struct CatalogAuthorization(Authorizer authorizer, ClusterStat
     {
         if (state.FindNodeByName(request.Node) is not { } node) return true;
         if (request.SkipNodeUpdate) return false;
-        return request.Id != node.Id
-            || request.Address != node.Address
-            || request.Locality != node.Locality
-            || (request.Datacenter.Length > 0 && request.Datacenter != datacenter)
-            || !SortedMap<string>.Same(request.TaggedAddresses, node.TaggedAddresses)
-            || !SortedMap<string>.Same(request.NodeMeta, node.Meta);
+        return !RegistrationRules.Repeats(request, node) || request.Locality != node.Locality
+            || (request.Datacenter.Length > 0 && request.Datacenter != datacenter);
     }
 }

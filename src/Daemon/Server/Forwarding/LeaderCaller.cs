@@ -31,8 +31,7 @@ internal sealed class LeaderCaller(LeaderRoute route, RpcPool pool, TimeSpan hol
         for (; ; request = retry.Renew(request))
         {
             ulong seen = route.Changes.Version;
-            // Like a read, a retry must see all earlier entries: its service validates it against them.
-            RouteStep step = route.Next(isRead || request is IIdentifiedWrite { WriteId.MayBeRetry: true });
+            RouteStep step = route.Next(isRead);
             string? error = step.Error;
             if (step.IsHere)
             {

@@ -20,7 +20,7 @@ internal sealed class LeaderRoute(IServerContext server, LeaderGate gate, Func<s
 
     private volatile Found? _found;
 
-    public LeaderWrites Writes { get; } = new(server);
+    public LeaderWrites Writes { get; } = new(server, gate);
 
     public TimerWheel Timers => server.Store.Watches.Timers;
 
@@ -57,17 +57,18 @@ internal sealed class LeaderRoute(IServerContext server, LeaderGate gate, Func<s
         FenceReason is null && ((allowStale && gate.CanServeStale) || (gate.IsCurrent && !server.IsLeaving));
 
     /// <summary>Whether a write can be handled locally without waiting.</summary>
-    public bool ServesWriteNow => gate.IsLeader && !server.IsLeaving;
+    public bool ServesWriteNow => gate.IsCurrent && !server.IsLeaving;
 
     /// <summary>
     /// Returns the next routing step for an RPC for which <see cref="ServesReadNow"/> or <see cref="ServesWriteNow"/> was false.
+    /// Every RPC waits until a new leader has applied the entries of earlier terms, because a write is authorized against them too.
     /// </summary>
-    /// <param name="isRead">Whether the RPC waits, as reads do, until a new leader has applied all entries from earlier terms.</param>
+    /// <param name="isRead">Selects the error of that wait. A write gets the error that all agents retry.</param>
     public RouteStep Next(bool isRead)
     {
         if (server.IsLeaving) return RouteStep.Reject(RpcErrors.NoLeader);
         if (FenceReason is { } fenced) return RouteStep.Reject(fenced);
-        if (gate.IsLeader) return isRead && !gate.IsCurrent ? RouteStep.Wait(RpcErrors.NotReady) : RouteStep.Here;
+        if (gate.IsLeader) return gate.IsCurrent ? RouteStep.Here : RouteStep.Wait(isRead ? RpcErrors.NotReady : RpcErrors.NoLeader);
         RaftStatus status = server.Consensus.Status;
         if (status.LeaderAddress.Length == 0) return RouteStep.Wait(RpcErrors.NoLeader);
         if (findServer(status.LeaderAddress) is not { } leader)
@@ -78,6 +79,17 @@ internal sealed class LeaderRoute(IServerContext server, LeaderGate gate, Func<s
 
         // A server that has just lost leadership may still be listed as the leader. Forwarding to itself would loop.
         return leader.ShortName == server.NodeName ? RouteStep.Wait(RpcErrors.NoLeader) : RouteStep.To(GetAddress(leader));
+    }
+
+    /// <summary>
+    /// Returns the routing step for a snapshot. A new leader only has to apply its log first, because a restore may be the remedy for a
+    /// leader that cannot establish leadership.
+    /// </summary>
+    public async ValueTask<RouteStep> NextForSnapshotAsync()
+    {
+        RouteStep step = Next(isRead: false);
+        if (step.Error is null || step.IsFinal || !gate.IsLeader) return step;
+        return (await server.Consensus.BarrierAsync()).Error is { } error ? RouteStep.Reject(error) : RouteStep.Here;
     }
 
     private RpcServerAddress GetAddress(ServerTags leader)

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Storage.Commands;
@@ -6,21 +7,28 @@ using Consul.Fast.Storage.Commands;
 namespace Consul.Fast.Daemon.Server.Forwarding;
 
 /// <summary>
-/// Runs the writes that this server handles as the leader. Assigns each write ID to its token, and adds the <see cref="WriteNotices"/> to
-/// the reply. Thread safe.
+/// Runs the writes that this server handles as the leader. Orders conflicting writes, assigns each write ID to its token, and adds the
+/// <see cref="WriteNotices"/> to the reply. Thread safe.
 /// </summary>
-internal sealed class LeaderWrites(IServerContext server)
+internal sealed class LeaderWrites(IServerContext server, LeaderGate gate)
 {
+    /// <summary>A write that has waited this long for its turn fails, so that a backlog without callers ends quickly.</summary>
+    private static readonly TimeSpan TurnTimeout = TimeSpan.FromSeconds(30);
+
     private readonly Lock _gate = new();
 
     /// <summary>For each idempotency key in flight, the completion of its latest attempt.</summary>
     private readonly Dictionary<UInt128, Task> _attempts = [];
 
     public Func<TRequest, ValueTask<RpcResult<TReply>>> Wrap<TRequest, TReply>(
-        ServiceMethod<TRequest, TReply> method, Func<TRequest, ValueTask<RpcResult<TReply>>> write) =>
-        !method.IsWrite ? write
-        : request => request is IIdentifiedWrite { WriteId: { HasKey: true } id }
-            ? RunInTurnAsync(request, id, write) : RunAsync(request, write);
+        ServiceMethod<TRequest, TReply> method, Func<TRequest, ValueTask<RpcResult<TReply>>> write)
+    {
+        if (!method.IsWrite) return write;
+        Func<TRequest, ValueTask<RpcResult<TReply>>> ordered = server.WriteOrder is { } order && WriteConflicts.Covers<TRequest>()
+            ? request => RunOrderedAsync(order, method.Access.IsOpen, request, write) : write;
+        return request => request is IIdentifiedWrite { WriteId: { HasKey: true } id }
+            ? RunInTurnAsync(request, id, ordered) : RunAsync(request, ordered);
+    }
 
     /// <summary>Returns the 64-bit FNV-1a hash of an accessor ID, which is never zero.</summary>
     private static ulong HashAccessor(string accessor)
@@ -73,5 +81,20 @@ internal sealed class LeaderWrites(IServerContext server)
         RpcResult<TReply> result = await write(request);
         int after = server.Store.Current.Level;
         return after > before ? result.With(result.Meta.Notices with { RaisedLevel = after }) : result;
+    }
+
+    /// <summary>Authorizes and applies a write while no conflicting write is in flight.</summary>
+    /// <param name="isOpen">Whether the method accepts a token that cannot be resolved.</param>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<RpcResult<TReply>> RunOrderedAsync<TRequest, TReply>(
+        WriteOrder order, bool isOpen, TRequest request, Func<TRequest, ValueTask<RpcResult<TReply>>> write)
+    {
+        // A lookup in the primary datacenter must not delay other writes. The ACL check resolves the token again, after the wait.
+        if (!isOpen && (await server.Tokens.ResolveAsync(((IDatacenterRequest)request!).Token)).Error is { } unresolved)
+            return RpcResult<TReply>.Fail(unresolved);
+        long start = server.Time.GetTimestamp();
+        using WriteOrder.Turn turn = await order.WaitAsync(request!);
+        if (!gate.IsCurrent) return RpcResult<TReply>.Fail(RpcErrors.NoLeader);
+        return server.Time.GetElapsedTime(start) > TurnTimeout ? RpcResult<TReply>.Fail(RaftErrors.EnqueueTimeout) : await write(request);
     }
 }

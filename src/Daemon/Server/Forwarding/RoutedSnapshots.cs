@@ -12,31 +12,31 @@ namespace Consul.Fast.Daemon.Server.Forwarding;
 internal sealed class RoutedSnapshots(
     LeaderRoute route, SnapshotCaller remote, ISnapshots local, DatacenterSnapshots others, RpcLimiter? limiter) : ISnapshots
 {
-    public ValueTask<RpcResult<Stream>> SaveAsync(DcSpecificRequest request)
+    public async ValueTask<RpcResult<Stream>> SaveAsync(DcSpecificRequest request)
     {
-        if (limiter is not null && !limiter.TryStart()) return new(RpcResult<Stream>.Fail(RpcErrors.RateLimited));
-        if (!route.IsOwn(request.Datacenter)) return others.SaveAsync(request);
-        (RpcServerAddress? leader, string? error) = Find(request);
-        if (error is not null) return new(RpcResult<Stream>.Fail(error));
-        return leader is null ? local.SaveAsync(request) : remote.SaveAsync(leader, request);
+        if (limiter is not null && !limiter.TryStart()) return RpcResult<Stream>.Fail(RpcErrors.RateLimited);
+        if (!route.IsOwn(request.Datacenter)) return await others.SaveAsync(request);
+        (RpcServerAddress? leader, string? error) = await FindAsync(request);
+        if (error is not null) return RpcResult<Stream>.Fail(error);
+        return await (leader is null ? local.SaveAsync(request) : remote.SaveAsync(leader, request));
     }
 
-    public ValueTask<RpcResult<IReadOnlyList<string>>> RestoreAsync(DcSpecificRequest request, Stream archive)
+    public async ValueTask<RpcResult<IReadOnlyList<string>>> RestoreAsync(DcSpecificRequest request, Stream archive)
     {
-        if (limiter is not null && !limiter.TryStart()) return new(RpcResult<IReadOnlyList<string>>.Fail(RpcErrors.RateLimited));
-        if (!route.IsOwn(request.Datacenter)) return others.RestoreAsync(request, archive);
-        (RpcServerAddress? leader, string? error) = Find(request);
-        if (error is not null) return new(RpcResult<IReadOnlyList<string>>.Fail(error));
-        return leader is null ? local.RestoreAsync(request, archive) : remote.RestoreAsync(leader, request, archive);
+        if (limiter is not null && !limiter.TryStart()) return RpcResult<IReadOnlyList<string>>.Fail(RpcErrors.RateLimited);
+        if (!route.IsOwn(request.Datacenter)) return await others.RestoreAsync(request, archive);
+        (RpcServerAddress? leader, string? error) = await FindAsync(request);
+        if (error is not null) return RpcResult<IReadOnlyList<string>>.Fail(error);
+        return await (leader is null ? local.RestoreAsync(request, archive) : remote.RestoreAsync(leader, request, archive));
     }
 
     /// <summary>Returns the leader to forward to, or an error. Both are null if the operation runs locally.</summary>
-    private (RpcServerAddress? Leader, string? Error) Find(DcSpecificRequest request)
+    private async ValueTask<(RpcServerAddress? Leader, string? Error)> FindAsync(DcSpecificRequest request)
     {
         // An operator can still save a fenced server's state on that server, but other agents must not receive it as a backup.
         if (route.FenceReason is { } fenced && limiter is null) return (null, fenced);
         if (request.AllowStale && route.ServesReadNow(allowStale: true)) return default;
-        RouteStep step = route.Next(isRead: false);
+        RouteStep step = request.AllowStale ? route.Next(isRead: false) : await route.NextForSnapshotAsync();
         // Without a leader, a stale snapshot is better than none: it is the way to back up a cluster that has lost quorum.
         if (request.AllowStale && step.Leader is null) return default;
         return (step.Leader, step.Error);

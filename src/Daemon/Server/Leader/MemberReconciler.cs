@@ -152,8 +152,7 @@ internal sealed class MemberReconciler(
     private async ValueTask DeleteServerServiceAsync(string node)
     {
         if (store.Current.NodeService(node, ServerServiceId)?.Meta?.TryGetValue(RaftVersionKey, out _) != true) return;
-        var request = new DeregisterRequest { Datacenter = datacenter, Node = node, ServiceId = ServerServiceId };
-        ReportFailure(node, await commands.ProposeAsync(request));
+        await ProposeAsync(node, new DeregisterRequest { Datacenter = datacenter, Node = node, ServiceId = ServerServiceId });
     }
 
     /// <summary>Returns the metadata that a new node has until its agent registers it.</summary>
@@ -211,8 +210,7 @@ internal sealed class MemberReconciler(
     {
         if (store.Current.FindNodeByName(node) is null) return;
         ServerLog.MemberDeregistered(logger, node, reason);
-        ProposalResult result = await commands.ProposeAsync(new DeregisterRequest { Datacenter = datacenter, Node = node });
-        ReportFailure(node, result);
+        await ProposeAsync(node, new DeregisterRequest { Datacenter = datacenter, Node = node });
     }
 
     /// <summary>
@@ -220,11 +218,11 @@ internal sealed class MemberReconciler(
     /// </summary>
     private bool LivesOn(ServerTags server) => servers?.ById(server.Id) is { } known && known.Name != server.Name;
 
-    private async ValueTask ProposeAsync(string member, RegisterRequest request) =>
-        ReportFailure(member, await commands.ProposeAsync(request));
-
-    private void ReportFailure(string member, ProposalResult result)
+    private async ValueTask ProposeAsync<T>(string member, T request)
+        where T : class, ICommandRequest
     {
+        using WriteOrder.Turn turn = await commands.WaitForTurnAsync(request);
+        ProposalResult result = await commands.ProposeAsync(request);
         string? error = result.Error ?? (result.Value as ApplyError)?.Message;
         if (error is not null) ServerLog.ReconcileFailed(logger, member, error);
     }

@@ -36,7 +36,7 @@ internal sealed class PeerCredentialService(PeerContext context, ConnectCaServic
     /// <summary>The secret is checked before the write, so that a caller without it cannot add to the log.</summary>
     private async ValueTask<RpcResult<string>> ExchangeAsync(SecretExchangeRequest request)
     {
-        if (await PrepareAsync() is { } notReady) return RpcResult<string>.Fail(notReady);
+        if (!IsEnabled) return RpcResult<string>.Fail(Disabled);
         if (context.State.PeeringSecrets(request.PeeringId, watches: null) is not { } secrets
             || !PeeringSecrets.Matches(secrets.Establishment, request.EstablishmentSecret))
         {
@@ -51,7 +51,7 @@ internal sealed class PeerCredentialService(PeerContext context, ConnectCaServic
     /// <summary>The first request makes the leader write the key, so a cluster without peerings has none.</summary>
     private async ValueTask<RpcResult<string>> SignAsync(ServerSignRequest request)
     {
-        if ((await PrepareAsync() ?? await CreateKeyAsync()) is { } error) return RpcResult<string>.Fail(error);
+        if ((IsEnabled ? await CreateKeyAsync() : Disabled) is { } error) return RpcResult<string>.Fail(error);
         ClusterState state = context.State;
         if (!PeeringSecrets.Matches(Prove(state, request.Csr, watches: null), request.Proof))
             return RpcResult<string>.Fail(AccessErrors.PermissionDenied);
@@ -66,9 +66,6 @@ internal sealed class PeerCredentialService(PeerContext context, ConnectCaServic
             return RpcResult<string>.Fail(ex.Message);
         }
     }
-
-    /// <summary>Waits until a new leader has applied the log, so that it denies no valid secret.</summary>
-    private async ValueTask<string?> PrepareAsync() => IsEnabled ? await context.Gate.AwaitReadyAsync(CancellationToken.None) : Disabled;
 
     private async ValueTask<string?> CreateKeyAsync()
     {

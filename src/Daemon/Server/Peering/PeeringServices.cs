@@ -9,7 +9,7 @@ internal static class PeeringServices
     /// <returns>The leader routine that reports the peerings' health. It must also run if peering is disabled.</returns>
     public static ILeaderRoutine AddTo(MethodTable table, RpcContext rpc, IPeeringStreams streams)
     {
-        new PeeringWriteService(rpc.Server, rpc.Gate, rpc.Commands, streams).AddTo(table);
+        new PeeringWriteService(rpc.Server, rpc.Commands, streams).AddTo(table);
         new PeeringReadService(rpc.Queries, streams).AddTo(table);
         var monitor = new PeeringMonitor(rpc.Server, rpc.Gate, streams, rpc.Server.Logger);
         monitor.AddTo(table);

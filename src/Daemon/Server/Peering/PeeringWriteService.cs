@@ -17,7 +17,7 @@ namespace Consul.Fast.Daemon.Server.Peering;
 /// The RPCs that create, resume and delete peerings, on the leader. Each ends with a single command, so a failed request leaves at most a
 /// <see cref="ProvisionalPeering"/>. The streams follow the stored records. Thread safe.
 /// </summary>
-internal sealed class PeeringWriteService(IServerContext server, LeaderGate gate, CommandProposer commands, IPeeringStreams streams)
+internal sealed class PeeringWriteService(IServerContext server, CommandProposer commands, IPeeringStreams streams)
 {
     private const string NeedsMesh = "connect.enabled must be set to true in the server's configuration when generating peering tokens";
     private const string NeedsTlsPort = "TLS for gRPC must be enabled when generating peering tokens: set ports.grpc_tls on the servers";
@@ -65,9 +65,9 @@ internal sealed class PeeringWriteService(IServerContext server, LeaderGate gate
             EstablishmentSecret = PeeringTokenText.CreateSecret(),
             Remote = new PeeringTokenRemote("", server.Datacenter, server.Config.Node.Locality),
         };
+        string[] warnings = [PeeringWarnings.ForToken(server.Config.Addresses, token), PeeringWarnings.ForExports(state, peering.Name)];
         error = await WriteAsync(peering, PeeringSecretsRequest.Generate(peering.Id, token.EstablishmentSecret));
         if (error is not null) return Fail(error);
-        string[] warnings = [PeeringWarnings.ForToken(server.Config.Addresses, token), PeeringWarnings.ForExports(state, peering.Name)];
         return new PeeringCreation(PeeringTokenText.Encode(token), PeeringWarnings.Join(warnings));
     }
 
@@ -96,8 +96,6 @@ internal sealed class PeeringWriteService(IServerContext server, LeaderGate gate
 
     private async ValueTask<RpcResult<bool>> DeleteAsync(PeeringNameRequest request)
     {
-        // A new leader may not know the peering yet, and would acknowledge its deletion without deleting it.
-        if (await gate.AwaitReadyAsync(CancellationToken.None) is { } notReady) return RpcResult<bool>.Fail(notReady);
         using IDisposable held = await streams.LockRecordsAsync();
         if (server.Store.Current.Peering(request.Name, watches: null).Value is not { State: not PeeringState.Deleting } stored) return true;
         return await WriteAsync(stored.MarkDeleted(GoTime.From(server.Time.GetUtcNow().UtcDateTime)), secrets: null) is { } error
@@ -107,7 +105,6 @@ internal sealed class PeeringWriteService(IServerContext server, LeaderGate gate
     /// <summary>Any write ends the pause, so the record is written unchanged.</summary>
     private async ValueTask<RpcResult<bool>> ResumeAsync(PeeringNameRequest request)
     {
-        if (await gate.AwaitReadyAsync(CancellationToken.None) is { } notReady) return RpcResult<bool>.Fail(notReady);
         using IDisposable held = await streams.LockRecordsAsync();
         ClusterState state = server.Store.Current;
         if (state.Peering(request.Name, watches: null).Value is not { } stored) return false;
@@ -145,10 +142,9 @@ internal sealed class PeeringWriteService(IServerContext server, LeaderGate gate
         };
     }
 
-    /// <summary>Waits until the state is current and the name can be used. Returns an error if no peering can be stored.</summary>
+    /// <summary>Waits until the name can be used. Returns an error if no peering can be stored.</summary>
     private async ValueTask<string?> PrepareAsync(string name)
     {
-        if (await gate.AwaitReadyAsync(CancellationToken.None) is { } notReady) return notReady;
         if (commands.Levels is { } levels && (await levels.DecideAsync(new LevelRequest(ClusterPeering.Feature))).Error is { } tooOld)
             return tooOld;
         long start = server.Time.GetTimestamp();

@@ -11,10 +11,10 @@ namespace Consul.Fast.Daemon.Server;
 /// <param name="unchanged">Completes no-op writes without a log entry; null to log every write.</param>
 /// <param name="levels">Decides on commands that need a state level; null if this proposer is only used for commands of level 0.</param>
 /// <param name="envelopes">Null if this proposer is only used for commands that have no write ID and change no keys.</param>
-/// <param name="gate">Null if this proposer is not used for <see cref="ValidatedWrites"/>.</param>
+/// <param name="order">Null if no write of a client is ordered.</param>
 internal sealed class CommandProposer(
     IConsensus consensus, UnchangedWrites? unchanged = null, StateLevelGate? levels = null, CommandEnvelopes? envelopes = null,
-    LeaderGate? gate = null)
+    WriteOrder? order = null)
 {
     /// <summary>A per-thread scratch buffer is discarded if it grows beyond this size.</summary>
     private const int RetainedScratchMax = 1 << 20;
@@ -26,7 +26,8 @@ internal sealed class CommandProposer(
 
     public CommandEnvelopes? Envelopes => envelopes;
 
-    public LeaderGate? Gate => gate;
+    /// <summary>Orders one of the leader's own writes with those of clients, which <see cref="Forwarding.LeaderWrites"/> orders.</summary>
+    public ValueTask<WriteOrder.Turn> WaitForTurnAsync(ICommandRequest request) => order?.WaitAsync(request) ?? default;
 
     /// <summary>
     /// Returns the result of an earlier attempt of a write, or null. A service needs this only if it would reject the retry because of what

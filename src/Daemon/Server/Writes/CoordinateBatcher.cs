@@ -18,18 +18,19 @@ internal sealed class CoordinateBatcher(CommandProposer commands, TimeSpan perio
     private readonly Lock _gate = new();
     private readonly BackgroundTask _task = new("coordinate batching", time, logger);
     private readonly Channel<bool> _reported = Channel.CreateBounded<bool>(1);
-    private Dictionary<(string Node, string Segment), Coordinate> _pending = [];
+    private Dictionary<(string Node, string Segment), Update> _pending = [];
     private int _discarded;
 
     /// <summary>Queues an update, replacing any pending update for the same node and segment.</summary>
-    public void Add(Coordinate coordinate)
+    /// <param name="isAllowed">Authorizes the update again when it is written, because its node may have been replaced by then.</param>
+    public void Add(Coordinate coordinate, Func<bool> isAllowed)
     {
         (string Node, string Segment) key = (coordinate.Node, coordinate.Segment);
         lock (_gate)
         {
             if (_pending.Count == 0) _reported.Writer.TryWrite(true);
             if (_pending.Count < CoordinateLimits.BatchSize * CoordinateLimits.BatchesMax || _pending.ContainsKey(key))
-                _pending[key] = coordinate;
+                _pending[key] = new Update(coordinate, isAllowed);
             else _discarded++;
         }
     }
@@ -39,7 +40,7 @@ internal sealed class CoordinateBatcher(CommandProposer commands, TimeSpan perio
     /// <summary>Writes the pending updates.</summary>
     internal async Task FlushAsync()
     {
-        Dictionary<(string Node, string Segment), Coordinate> taken;
+        Dictionary<(string Node, string Segment), Update> taken;
         int discarded;
         lock (_gate)
         {
@@ -49,9 +50,10 @@ internal sealed class CoordinateBatcher(CommandProposer commands, TimeSpan perio
         }
 
         if (discarded > 0) ServerLog.CoordinatesDiscarded(logger, discarded);
-        foreach (Coordinate[] batch in taken.Values.Chunk(CoordinateLimits.BatchSize))
+        foreach (Update[] updates in taken.Values.Chunk(CoordinateLimits.BatchSize))
         {
-            ProposalResult result = await commands.ProposeAsync(new CoordinateBatch(batch));
+            using WriteOrder.Turn turn = await commands.WaitForTurnAsync(CreateBatch(updates));
+            ProposalResult result = await commands.ProposeAsync(CreateBatch(updates.Where(static each => each.IsAllowed())));
             if (ProposalError.Describe(result) is not { } error) continue;
             ServerLog.CoordinateBatchFailed(logger, error);
             return;
@@ -59,6 +61,8 @@ internal sealed class CoordinateBatcher(CommandProposer commands, TimeSpan perio
     }
 
     public ValueTask DisposeAsync() => _task.StopAsync();
+
+    private static CoordinateBatch CreateBatch(IEnumerable<Update> updates) => new([.. updates.Select(static each => each.Coordinate)]);
 
     private async Task RunAsync(CancellationToken stop)
     {
@@ -69,4 +73,6 @@ internal sealed class CoordinateBatcher(CommandProposer commands, TimeSpan perio
             await FlushAsync();
         }
     }
+
+    private readonly record struct Update(Coordinate Coordinate, Func<bool> IsAllowed);
 }

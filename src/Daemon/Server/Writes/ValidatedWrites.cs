@@ -16,9 +16,6 @@ internal static class ValidatedWrites
         this CommandProposer commands, IIdentifiedWrite request, Func<WriteAttempt, ValueTask<RpcResult<TReply>>> write,
         string? credential = null)
     {
-        // A new leader's state may lack acknowledged writes. It would acknowledge the deletion of a token that it does not know yet.
-        if (commands.Gate is { } gate && await gate.AwaitReadyAsync(CancellationToken.None) is { } notReady)
-            return RpcResult<TReply>.Fail(notReady);
         if (request.WriteId is not { } id || commands.Envelopes is not { } envelopes) return await write(default);
         ulong caller = envelopes.HashCaller(id, credential ?? request.Token);
         // A retry can succeed without a command if the service forwards it to the primary datacenter.

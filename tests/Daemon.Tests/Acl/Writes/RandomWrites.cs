@@ -1,7 +1,6 @@
 using System.Text;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Methods;
-using Consul.Fast.Daemon.Tests.Server;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.Records;
@@ -12,9 +11,9 @@ namespace Consul.Fast.Daemon.Tests.Acl.Writes;
 /// <summary>Sends random writes whose names and IDs collide with stored records, also in another case or as a prefix of a node ID.</summary>
 internal sealed class RandomWrites
 {
-    public static readonly string[] Nodes = ["mine", "Mine", "other", "OTHER", "aaaaaaaa"];
-    public static readonly string[] Services = ["web", "Web", "db"];
-    public static readonly string[] Keys = ["a/1", "a/2", "b/1"];
+    private static readonly string[] Nodes = ["mine", "Mine", "other", "OTHER", "aaaaaaaa"];
+    private static readonly string[] Services = ["web", "Web", "db"];
+    private static readonly string[] Keys = ["a/1", "a/2", "b/1"];
 
     private static readonly string[] s_nodeIds =
         ["", "aaaaaaaa-0000-0000-0000-000000000001", "AAAAAAAA-0000-0000-0000-000000000001", "bbbbbbbb-0000-0000-0000-000000000002"];
@@ -22,13 +21,13 @@ internal sealed class RandomWrites
     private static readonly string[] s_checkIds = ["serfHealth", "SERFHEALTH", "alive", "ready"];
     private static readonly string[] s_catalogVerbs = [KvsOp.Set, KvsOp.Set, KvsOp.Set, KvsOp.Cas, KvsOp.Delete, KvsOp.Get];
 
-    private readonly TestServer _server;
+    private readonly Func<ClusterState> _readState;
     private readonly Random _random;
-    private readonly List<(ServiceMethod Method, Func<string, Task<string>> Send)> _writes = [];
+    private readonly List<(ServiceMethod Method, Sender Send)> _writes = [];
 
-    public RandomWrites(TestServer server, Random random)
+    public RandomWrites(Func<ClusterState> readState, Random random)
     {
-        (_server, _random) = (server, random);
+        (_readState, _random) = (readState, random);
         Add(CatalogMethods.Register, 8, Registration);
         Add(CatalogMethods.Deregister, 1, token => new()
         {
@@ -52,7 +51,7 @@ internal sealed class RandomWrites
             Op = KvHistoryRequest.Rollback,
             Key = Key().Key,
             Recurse = Pick(true, false),
-            At = (ulong)_random.Next(Math.Max(1, _server.Raft.Proposals - 40), _server.Raft.Proposals),
+            At = (ulong)_random.Next(Math.Max(1, (int)State.LastIndex - 40), (int)State.LastIndex),
             Token = token,
         });
         Add(PreparedQueryMethods.Apply, 1, QueryRequest);
@@ -61,27 +60,49 @@ internal sealed class RandomWrites
         Add(IntentionMethods.Apply, 2, IntentionRequest);
     }
 
+    private delegate Task<string> Sender(RpcServices services, string token, WriteId? id);
+
     public IEnumerable<ServiceMethod> Methods => _writes.Select(static write => write.Method).Distinct();
 
-    private ClusterState State => _server.Store.Current;
+    private ClusterState State => _readState();
+
+    /// <summary>Grants a few names of each resource, or all names but a few.</summary>
+    public static string CreateNarrowRules(Random random)
+    {
+        var rules = new StringBuilder();
+        (string Resource, string[] Names)[] resources =
+        [
+            ("node", Nodes), ("session", Nodes), ("service", Services),
+            ("query", Services), ("key", Keys),
+        ];
+        foreach ((string resource, string[] names) in resources)
+        {
+            bool isOpen = random.Next(4) == 0;
+            if (isOpen) Add(resource + "_prefix", "", "write");
+            foreach (string name in names.Where(_ => random.Next(5) < 2)) Add(resource, name, isOpen ? "read" : "write");
+        }
+
+        return rules.ToString();
+
+        void Add(string block, string name, string level)
+        {
+            string intentions = block.StartsWith("service", StringComparison.Ordinal) ? $"intentions = \"{level}\"" : "";
+            rules.Append($"{block} \"{name}\" {{ policy = \"{level}\" {intentions} }}\n");
+        }
+    }
 
     /// <summary>Sends one write, and returns its description.</summary>
-    public async Task<string> SendAsync(string token)
-    {
-        string description = await Pick([.. _writes]).Send(token);
-        await _server.Coordinates.FlushAsync();
-        return description;
-    }
+    public Task<string> SendAsync(RpcServices services, string token, WriteId? id = null) => Pick([.. _writes]).Send(services, token, id);
 
     private void Add<TRequest, TReply>(WriteMethod<TRequest, TReply> method, int weight, Func<string, TRequest> create)
         where TRequest : IDatacenterRequest
     {
-        _writes.AddRange(Enumerable.Repeat<(ServiceMethod, Func<string, Task<string>>)>((method, SendAsync), weight));
+        _writes.AddRange(Enumerable.Repeat<(ServiceMethod, Sender)>((method, SendAsync), weight));
 
-        async Task<string> SendAsync(string token)
+        async Task<string> SendAsync(RpcServices services, string token, WriteId? id)
         {
             TRequest request = create(token);
-            await _server.Local.Bind(method)(request);
+            await services.CallAsync(method, request is IIdentifiedWrite write ? (TRequest)write.WithWriteId(id) : request);
             object?[] parts = request switch
             {
                 TxnRequest txn => [.. txn.Ops],

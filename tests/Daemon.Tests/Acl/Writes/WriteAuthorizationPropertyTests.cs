@@ -1,5 +1,4 @@
 using System.Reflection;
-using System.Text;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Rpc;
@@ -44,16 +43,16 @@ public sealed class WriteAuthorizationPropertyTests
         TestServer server = agent.Server;
         await server.MigrateIntentionsAsync();
         await agent.ManageAsync("PUT", "/v1/operator/kv-history/", "{}");
-        var writes = new RandomWrites(server, random);
+        var writes = new RandomWrites(() => server.Store.Current, random);
         var changedTables = new SortedSet<string>(StringComparer.Ordinal);
-        string[] policies = [.. Enumerable.Range(0, 40).Select(_ => CreateNarrowRules(random))];
+        string[] policies = [.. Enumerable.Range(0, 40).Select(_ => RandomWrites.CreateNarrowRules(random))];
         for (int step = 0; step < Steps; step++)
         {
-            if (random.Next(3) == 0) await writes.SendAsync(agent.Manager);
+            if (random.Next(3) == 0) await SendAsync(agent.Manager);
             string rules = policies[random.Next(policies.Length)];
             string secret = await agent.SecretAsync(rules);
             (ClusterState before, IStateCapture saved) = (server.Store.Current, server.Store.Capture());
-            string request = await writes.SendAsync(secret);
+            string request = await SendAsync(secret);
             if (server.Store.Current == before) continue;
             var change = new StateChange(before, server.Store.Current, TestAuthorizers.Create(rules));
             string[] wrong = [.. change.Unauthorized, .. FindChangesInOtherTables(saved, server.Store.Capture())];
@@ -62,6 +61,13 @@ public sealed class WriteAuthorizationPropertyTests
         }
 
         Assert.Equal(s_tables, changedTables);
+
+        async Task<string> SendAsync(string token)
+        {
+            string description = await writes.SendAsync(server.PortServices, token);
+            await server.Coordinates.FlushAsync();
+            return description;
+        }
     }
 
     [Fact]
@@ -80,7 +86,8 @@ public sealed class WriteAuthorizationPropertyTests
                 from field in type.GetFields(BindingFlags.Public | BindingFlags.Static)
                 where field.FieldType.IsAssignableTo(typeof(ServiceMethod))
                 select (ServiceMethod)field.GetValue(null)!)
-                .Where(static method => method.IsWrite).Except(new RandomWrites(server, new Random(0)).Methods).Except(s_exempt.Keys),
+                .Where(static method => method.IsWrite)
+                .Except(new RandomWrites(() => server.Store.Current, new Random(0)).Methods).Except(s_exempt.Keys),
         ];
         Assert.Contains(AclTokenMethods.Set, others);
         Assert.Empty(
@@ -93,31 +100,6 @@ public sealed class WriteAuthorizationPropertyTests
     {
         var emptyMap = new MsgPackReader([0x80]);
         return method.Access.Allows?.Invoke(authorizer, method.ReadRequest(ref emptyMap)) ?? true;
-    }
-
-    /// <summary>Grants a few names of each resource, or all names but a few.</summary>
-    private static string CreateNarrowRules(Random random)
-    {
-        var rules = new StringBuilder();
-        (string Resource, string[] Names)[] resources =
-        [
-            ("node", RandomWrites.Nodes), ("session", RandomWrites.Nodes), ("service", RandomWrites.Services),
-            ("query", RandomWrites.Services), ("key", RandomWrites.Keys),
-        ];
-        foreach ((string resource, string[] names) in resources)
-        {
-            bool isOpen = random.Next(4) == 0;
-            if (isOpen) Add(resource + "_prefix", "", "write");
-            foreach (string name in names.Where(_ => random.Next(5) < 2)) Add(resource, name, isOpen ? "read" : "write");
-        }
-
-        return rules.ToString();
-
-        void Add(string block, string name, string level)
-        {
-            string intentions = block.StartsWith("service", StringComparison.Ordinal) ? $"intentions = \"{level}\"" : "";
-            rules.Append($"{block} \"{name}\" {{ policy = \"{level}\" {intentions} }}\n");
-        }
     }
 
     private static ScratchState Restore(IStateCapture capture)

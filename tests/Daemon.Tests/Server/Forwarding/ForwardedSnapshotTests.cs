@@ -2,6 +2,7 @@ using System.IO.Pipelines;
 using System.Text;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Storage.Commands;
 
 namespace Consul.Fast.Daemon.Tests.Server.Forwarding;
 
@@ -75,7 +76,7 @@ public sealed class ForwardedSnapshotTests : IAsyncLifetime
     public async Task Stale_snapshot_comes_from_the_leader_if_the_server_never_caught_up()
     {
         await using TestServer started = await TestServer.StartAsync(name: "n3");
-        await started.PutAsync("/v1/kv/old", "1");
+        await started.Commands.ProposeAsync(new KvsRequest { Op = KvsOp.Set, DirEnt = new() { Key = "old"u8.ToArray() } });
         started.Raft.IsBehind = true;
         started.Raft.Role = RaftRole.Follower;
         started.Raft.KnownLeader = started.Know("n1", _port.Address);

@@ -46,16 +46,16 @@ public sealed class HeldRpcTests
     }
 
     [Fact]
-    public async Task New_leader_runs_held_writes_but_holds_reads_until_earlier_entries_are_applied()
+    public async Task New_leader_holds_reads_and_writes_until_earlier_entries_are_applied()
     {
         await using TestServer server = await StartFollowerAsync();
         server.ConsistentReadReady = false;
         Task<string?> write = CallAsync(server, write: true), read = CallAsync(server, write: false);
         Assert.Equal(2, server.Gate.Changes.Waiting);
         server.Raft.Role = RaftRole.Leader;
-        Assert.Null(await write);
-        await UntilHeldAsync(server);
+        await Until.True(() => server.Gate.Changes.Waiting == 2);
         server.ConsistentReadReady = true;
+        Assert.Null(await write);
         Assert.Null(await read);
     }
 

@@ -52,11 +52,12 @@ internal sealed class CoordinateService(IServerContext server, BlockingQuery que
 
     private RpcResult<bool> Update(CoordinateUpdateRequest request, ResolvedToken caller)
     {
-        if (!new CatalogAuthorization(caller.Authorizer, server.Store.Current).MayWriteNode(request.Node))
-            return RpcResult<bool>.Fail(AccessErrors.PermissionDenied);
+        if (!IsAllowed()) return RpcResult<bool>.Fail(AccessErrors.PermissionDenied);
         if (request.Point is not { IsValid: true } point) return RpcResult<bool>.Fail("invalid coordinate");
         if (point.Vec?.Count != Dimensions) return RpcResult<bool>.Fail("incompatible coordinate");
-        updates.Add(new Coordinate(request.Node, request.Segment, point));
+        updates.Add(new Coordinate(request.Node, request.Segment, point), IsAllowed);
         return RpcResult<bool>.Ok(true);
+
+        bool IsAllowed() => new CatalogAuthorization(caller.Authorizer, server.Store.Current).MayWriteNode(request.Node);
     }
 }

@@ -37,19 +37,13 @@ internal static class RegistrationRules
             ? node with { Locality = stored.Locality } : node;
 
     /// <inheritdoc cref="KeepLocality(Node, ClusterState)"/>
-    public static RegisterRequest KeepLocality(RegisterRequest request, ClusterState state)
-    {
-        if (request.Locality is not null || state.FindNodeByName(request.Node)?.Locality is null) return request;
-        var node = new Node
-        {
-            Id = request.Id,
-            Name = request.Node,
-            Address = request.Address,
-            TaggedAddresses = request.TaggedAddresses,
-            Meta = request.NodeMeta,
-        };
-        return request with { Locality = KeepLocality(node, state).Locality };
-    }
+    public static RegisterRequest KeepLocality(RegisterRequest request, ClusterState state) =>
+        request.Locality is null && state.FindNodeByName(request.Node) is { Locality: not null } stored && Repeats(request, stored)
+            ? request with { Locality = stored.Locality } : request;
+
+    /// <summary>Returns whether a registration has a node's ID, addresses and metadata.</summary>
+    public static bool Repeats(RegisterRequest request, Node node) => (request.Id, request.Address) == (node.Id, node.Address)
+        && SortedMap<string>.Same(request.TaggedAddresses, node.TaggedAddresses) && SortedMap<string>.Same(request.NodeMeta, node.Meta);
 
     /// <summary>Fills in a check's node, ID and type if they are empty.</summary>
     /// <param name="node">The name of the node that the check is registered with.</param>

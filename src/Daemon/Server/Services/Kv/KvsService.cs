@@ -32,7 +32,6 @@ internal sealed class KvsService(IServerContext server, BlockingQuery queries, C
     {
         long start = Stopwatch.GetTimestamp();
         if (Check(server.Store, request.Op, request.DirEnt) is { } error) return RpcResult<bool>.Fail(error);
-        if (request.Op == KvsOp.Lock && await AwaitLockDelaysAsync(queries.Gate) is { } notReady) return RpcResult<bool>.Fail(notReady);
         if (IsDelayed(server.Store, request.Op, request.DirEnt))
             return commands.FindResult(request) is { } first ? ToReply(first) : RpcResult<bool>.Ok(false);
         if (request.DirEnt.Expiry is not null) request = request with { DirEnt = KvTtl.Stamp(request.DirEnt, server.Time) };
@@ -102,11 +101,6 @@ internal sealed class KvsService(IServerContext server, BlockingQuery queries, C
         // Only a tree deletion may have an empty key, which selects the whole tree.
         return op != KvsOp.DeleteTree && entry.Key.Length == 0 ? KeyMissing : null;
     }
-
-    /// <summary>Waits until a new leader has applied the entries of earlier terms, which may start lock delays.</summary>
-    /// <returns>Null, or an error that callers retry.</returns>
-    internal static async ValueTask<string?> AwaitLockDelaysAsync(LeaderGate gate) =>
-        await gate.AwaitSettledAsync(CancellationToken.None) is null ? null : RpcErrors.NoLeader;
 
     /// <summary>
     /// Returns whether the key is still in the lock delay that follows the end of its holder's session. Only the leader checks this, before

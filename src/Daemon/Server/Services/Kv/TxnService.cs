@@ -34,8 +34,6 @@ internal sealed class TxnService(
     private async ValueTask<RpcResult<TxnResponse>> ApplyAsync(TxnRequest request, ResolvedToken caller)
     {
         long start = Stopwatch.GetTimestamp();
-        if (request.Ops.Any(static op => op.Kv?.Verb == KvsOp.Lock) && await KvsService.AwaitLockDelaysAsync(queries.Gate) is { } notReady)
-            return RpcResult<TxnResponse>.Fail(notReady);
         ProposalResult? first = null;
         if (Prepare(request.Ops, caller, out IReadOnlyList<TxnOp> ops) is { } errors)
         {

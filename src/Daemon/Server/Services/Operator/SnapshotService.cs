@@ -130,6 +130,8 @@ internal sealed class SnapshotService(
         _readiness.IsRestoring = true;
         try
         {
+            // Raft would append a write that is already authorized to the restored state.
+            if (server.WriteOrder is { } order) await order.DrainAsync();
             if (await server.Consensus.RestoreAsync(read.Meta, adopt?.Invoke(complete) ?? complete, cancellation) is { } error)
                 return RpcResult<IReadOnlyList<string>>.Fail(RestoreFailed + error);
             foreach (string warning in ListWarnings()) SnapshotLog.RestoreWarning(logger, warning);

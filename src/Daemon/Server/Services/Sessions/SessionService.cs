@@ -42,7 +42,7 @@ internal sealed class SessionService(
         string? node = FindNode(request);
         if (node is null)
         {
-            // Destroying an unknown session needs no permission, so it must not reach the log. A new leader may not know the session yet.
+            // Destroying an unknown session needs no permission, so it must not reach the log. A deposed leader may not know the session.
             if (await queries.Gate.ConfirmAsync() is { } unconfirmed) return RpcResult<string>.Fail(unconfirmed);
             if ((node = FindNode(request)) is null) return SkipDestroy(request);
         }

@@ -1,0 +1,100 @@
+using System.Globalization;
+using Consul.Fast.Consensus;
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Tests.Acl;
+using Consul.Fast.Daemon.Tests.Acl.Writes;
+using Consul.Fast.Net.MsgPack;
+using Consul.Fast.Net.Timers;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.State;
+using Consul.Fast.Storage.Watches;
+using CollidingWrites = Consul.Fast.Daemon.Tests.Acl.Writes.RandomWrites;
+
+namespace Consul.Fast.Cluster.Tests;
+
+/// <summary>
+/// No write changes a row that its token may not write, among concurrent writes, elections and restarts. The test replays the final Raft
+/// log one entry at a time, and finds each entry's token by its write ID.
+/// </summary>
+public sealed class ConcurrentWritePropertyTests
+{
+    private const int WritesPerRound = 200;
+    private const ulong Sender = 1;
+
+    private readonly List<(Authorizer Token, Task<string> Request)> _sent = [];
+
+    [Fact]
+    public Task Every_changed_row_is_writable_by_the_token() =>
+        RunAsync(int.Parse(Environment.GetEnvironmentVariable("CONSUL_FAST_TEST_SEED") ?? "1", CultureInfo.InvariantCulture), rounds: 12);
+
+    [Fact]
+    [Trait("Suite", "Long")]
+    public Task The_same_holds_for_a_longer_run() => RunAsync(seed: 2, rounds: 48);
+
+    private Task RunAsync(int seed, int rounds) => VirtualCluster.RunAsync(seed, async cluster =>
+    {
+        var random = new Random(seed);
+        ClusterAgent[] servers = await AclCluster.StartAsync(cluster, 3);
+        List<(string Secret, Authorizer Authorizer)> tokens = [.. Enumerable.Repeat((AclCluster.Management, Authorizer.ManageAll), 10)];
+        foreach (string rules in Enumerable.Range(0, 20).Select(_ => CollidingWrites.CreateNarrowRules(random)))
+            tokens.Add(((await AclCluster.CreateTokenAsync(servers[0], rules)).Secret, TestAuthorizers.Create(rules)));
+        for (int round = 0; round < rounds; round++)
+        {
+            ClusterAgent leader = await cluster.AgreeOnLeaderAsync(3), follower = cluster.FindFollower(leader);
+            ClusterState state = leader.Server.Store.Current;
+            var writes = new CollidingWrites(() => state, random);
+            if (round % 4 == 3) await RestartAsync(servers);
+            foreach (ClusterAgent server in servers) server.DiskDelay = TimeSpan.FromMilliseconds(5);
+            for (int i = 0; i < WritesPerRound; i++)
+            {
+                (string secret, Authorizer authorizer) = tokens[random.Next(tokens.Count)];
+                var id = new WriteId { High = Sender, Low = (ulong)_sent.Count };
+                _sent.Add((authorizer, writes.SendAsync(follower.Server.Services, secret, id)));
+                if (i % 10 == 0) await cluster.Delay(TimeSpan.FromMilliseconds(random.Next(20)));
+                if (i != WritesPerRound / 2) continue;
+                if (round % 4 == 1) await leader.Server.Consensus.TransferLeadershipAsync();
+                if (round % 4 == 2) await RestartAsync(leader);
+            }
+
+            await Task.WhenAll(_sent.Select(static each => each.Request));
+            await cluster.PutAsync(follower, "round", $"{round}");
+        }
+
+        Assert.InRange(await ReplayAsync(cluster, await cluster.AgreeOnLeaderAsync(3)), rounds * WritesPerRound / 50, int.MaxValue);
+    });
+
+    private static async Task RestartAsync(params ClusterAgent[] servers)
+    {
+        foreach (ClusterAgent server in servers) await server.KillAsync();
+        foreach (ClusterAgent server in servers) await server.StartAsync();
+    }
+
+    private static WriteId? ReadId(LogEntry entry)
+    {
+        var reader = new MsgPackReader(entry.Data.Span[1..]);
+        return entry.Data.Span[0] == (byte)CommandType.Envelope ? CommandOriginCodec.Read(ref reader).WriteId : null;
+    }
+
+    /// <returns>The number of writes with a narrow token that have changed a row.</returns>
+    private async Task<int> ReplayAsync(VirtualCluster cluster, ClusterAgent leader)
+    {
+        using var timers = new TimerWheel(cluster.Time);
+        var store = new StateStore(new WatchHub(timers), cluster.Time);
+        int changes = 0;
+        for (ulong index = 1; index <= leader.Server.Consensus.Status.AppliedIndex; index++)
+        {
+            Assert.True(leader.RaftLog.TryRead(index, out LogEntry entry));
+            if (entry.Type != EntryType.Command) continue;
+            ClusterState before = store.Current;
+            store.Apply([entry], new object?[1]);
+            if (ReadId(entry) is not { High: Sender } id) continue;
+            (Authorizer token, Task<string> request) = _sent[(int)id.Low];
+            if (token == Authorizer.ManageAll) continue;
+            var change = new StateChange(before, store.Current, token);
+            Assert.False(change.Unauthorized.Any(), $"entry {index}: {await request}\nchanged\n{string.Join('\n', change.Unauthorized)}");
+            if (change.Rows.Any()) changes++;
+        }
+
+        return changes;
+    }
+}
