@@ -43,6 +43,8 @@ internal sealed record ProbeTls(string ServerName, bool SkipVerify, SslApplicati
                 ClientCertificateContext = ClientCertificate,
             };
         options.TargetHost = name;
+        // A resumed session has the certificate of its first handshake, not the one that the server presents now.
+        options.AllowTlsResume = false;
         options.ApplicationProtocols = Protocol is { } protocol ? [protocol] : null;
         Restrict(options.CertificateChainPolicy!);
         options.RemoteCertificateValidationCallback = (_, certificate, chain, _) =>
