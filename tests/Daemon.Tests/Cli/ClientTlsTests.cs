@@ -85,6 +85,37 @@ public sealed class ClientTlsTests
         Assert.Contains("UNKNOWN   everything: cannot reach the agent: ", run.Out, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("", true)]
+    [InlineData("server.dc1.consul", true)]
+    [InlineData("", false)]
+    public async Task Expired_client_certificate_is_named_only_if_the_agent_rejects_it(string serverName, bool isRequired)
+    {
+        using var ca = new TestCa();
+        using X509Certificate2 expired = ca.Issue("cli", [], fromDays: -5, toDays: -1), theirs = ca.Server();
+        using TlsFiles client = TlsFiles.With(ca, expired), server = TlsFiles.With(ca, theirs);
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        TlsContext tls = server.Load(settings => settings with { VerifyIncoming = isRequired });
+        TlsSettings files = client.Settings();
+        Task<CliRun> command = CliRun.Create(
+            "reload", $"-http-addr=https://localhost:{((IPEndPoint)listener.LocalEndpoint).Port}", $"-ca-file={files.CaFile}",
+            $"-client-cert={files.CertFile}", $"-client-key={files.KeyFile}", $"-tls-server-name={serverName}");
+        await (isRequired ? RejectAsync() : ServeAsync(listener, tls)).WaitAsync(s_limit);
+
+        CliRun run = await command.WaitAsync(s_limit);
+        Assert.Equal(isRequired ? 1 : 0, run.Exit);
+        string expected = $"the client certificate {files.CertFile} expired at {expired.NotAfter.ToUniversalTime():u}";
+        Assert.True(run.Error.Contains(expected, StringComparison.Ordinal) == isRequired, run.Error);
+
+        // The HTTP client may connect again.
+        async Task RejectAsync()
+        {
+            while (await Task.WhenAny(command, listener.AcceptSocketAsync()) is Task<Socket> accepted)
+                await tls.ForUpgrade().RunAsync(new NetworkStream(await accepted, ownsSocket: true), CancellationToken.None);
+        }
+    }
+
     private static async Task<TlsConnectionInfo?> ServeAsync(TcpListener listener, TlsContext tls)
     {
         using Socket socket = await listener.AcceptSocketAsync();

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Consul.Fast.Daemon.Pki.Agents;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Platform;
 using Consul.Fast.Net.Text;
@@ -20,13 +21,20 @@ internal sealed class ClientTls
     private const string KeySetting = "-client-key or CONSUL_CLIENT_KEY";
 
     private readonly string _serverName;
+    private readonly string _certificateFile;
     private readonly bool _verify;
 
     private ClientTls(ClientSettings settings)
     {
         _serverName = settings.TlsServerName;
+        _certificateFile = settings.ClientCert;
         _verify = settings.SslVerify;
-        Options = new SslClientAuthenticationOptions { TargetHost = _serverName, RemoteCertificateValidationCallback = Verify };
+        Options = new SslClientAuthenticationOptions
+        {
+            TargetHost = _serverName,
+            RemoteCertificateValidationCallback = Verify,
+            AllowTlsResume = false,
+        };
     }
 
     public SslClientAuthenticationOptions Options { get; }
@@ -63,6 +71,25 @@ internal sealed class ClientTls
             await stream.DisposeAsync();
             throw;
         }
+    }
+
+    /// <summary>
+    /// Names the file and the date if the client certificate or one of its issuers is not valid now; otherwise returns null. Such a
+    /// certificate is still sent, because the agent may not require one.
+    /// </summary>
+    public string? DescribeInvalidCertificate()
+    {
+        if (Options.ClientCertificateContext is not { } own) return null;
+        DateTimeOffset now = DateTimeOffset.UtcNow;
+        foreach (X509Certificate2 certificate in own.IntermediateCertificates.Prepend(own.TargetCertificate))
+        {
+            string subject = $"{(certificate == own.TargetCertificate ? "" : "an issuer of ")}the client certificate {_certificateFile}";
+            (DateTimeOffset start, DateTimeOffset expiry) = (Validity.GetStart(certificate), Validity.GetExpiry(certificate));
+            if (expiry <= now) return $"{subject} expired at {expiry:u}; renew it, or correct {CertificateSetting}";
+            if (now < start) return $"{subject} is not valid before {start:u}; check this host's clock";
+        }
+
+        return null;
     }
 
     private bool Verify(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)

@@ -252,6 +252,8 @@ internal sealed class ConsulClient : IDisposable
 
     private string Reason(HttpRequestException ex) => (ex.HttpRequestError, ex.InnerException, ex.GetBaseException()) switch
     {
+        _ when MayBeRejectedByAgent(ex) && _tls.DescribeInvalidCertificate() is { } invalid =>
+            $"tls: the agent closed the connection, and {invalid}",
         // With TLS 1.3, a rejected client certificate shows up as a closed connection.
         (HttpRequestError.ResponseEnded, _, _) when _address.Scheme == "https" =>
             "EOF (the agent may require a client certificate, or reject this one; set -client-cert and -client-key)",
@@ -264,6 +266,10 @@ internal sealed class ConsulClient : IDisposable
         (_, _, SocketException socket) => GoErrors.Socket(socket),
         (_, _, { } cause) => cause.Message,
     };
+
+    /// <summary>A rejected client certificate causes an alert, a closed connection or a reset, by TLS version and timing.</summary>
+    private bool MayBeRejectedByAgent(HttpRequestException ex) => UsesTls && _tls.Rejection is null
+        && ex.InnerException is AuthenticationException or (IOException and not DialException);
 
     private static bool TryReadToken(ClientSettings settings, out string token, out bool isFileEmpty, out string error)
     {
