@@ -3,6 +3,7 @@ using Consul.Fast.Daemon.Host;
 using Consul.Fast.Net.Platform;
 
 CurrentPlatform.Processes.Initialize();
+ProcessTimeZone.UseUtc();
 CommandContext context = CommandContext.ForProcess();
 if (CurrentPlatform.CheckSelection(context.Environment(CurrentPlatform.Variable)) is { } error) return context.Fail(error);
 return await WindowsService.RunAsync(args, () => new CommandDispatcher(CommandList.All()).RunAsync(args, context));

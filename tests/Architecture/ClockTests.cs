@@ -98,6 +98,16 @@ public sealed class ClockTests
         select (s_allowed.Keys.FirstOrDefault(location => use.StartsWith(location, StringComparison.Ordinal)) ?? use, use),
         s_allowed.Keys.ToHashSet());
 
+    /// <summary>The process runs in UTC, and clearing the cached zone would make certificates depend on the host's zone again.</summary>
+    [Fact]
+    public void Local_time_comes_from_ProcessTimeZone() => Offences.None(
+        from file in Repository.Sources
+        where file.Project.Length > 0 && file.Path != "src/Net/Platform/ProcessTimeZone.cs"
+        from access in file.Tree.DescendantNodes().OfType<MemberAccessExpressionSyntax>()
+        where access.Name.Identifier.Text is "ClearCachedData" or "GetLocalNow" or "ToLocalTime"
+            || access.ToString() is "TimeZoneInfo.Local" or "DateTime.Now" or "DateTimeOffset.Now"
+        select file.At(access, $"{access}: use ProcessTimeZone"));
+
     [Theory]
     [InlineData("_ = TimeProvider.System.GetUtcNow();", 1)]
     [InlineData("_ = Environment.TickCount64;", 1)]

@@ -14,6 +14,7 @@ public sealed class EnvoyLaunchTests(SharedAgent shared) : IClassFixture<SharedA
     private const string FakeEnvoy = """
         #!/bin/sh
         [ "$1" = --version ] && printf '\nenvoy  version: 7c2e5a1/1.36.2-dev/Clean/RELEASE/BoringSSL\n\n' && exit
+        [ "$TZ" = CST-8 ] || echo "TZ was changed to $TZ" >&2
         echo "$@"
         readlink "$2"
         cat "$2"
@@ -78,5 +79,5 @@ public sealed class EnvoyLaunchTests(SharedAgent shared) : IClassFixture<SharedA
             "connect", "envoy", "-gateway=mesh", "-register", "-service=edge", $"-address=127.0.0.1:{Loopback.ClosedPort().Port}",
             "-bind-address=lan=127.0.0.1", "-grpc-addr=http://127.0.0.1:8502", $"-token={Token}", .. arguments,
         ],
-        new() { ["CONSUL_HTTP_ADDR"] = shared.Agent.HttpAddress, ["PATH"] = path });
+        new() { ["CONSUL_HTTP_ADDR"] = shared.Agent.HttpAddress, ["PATH"] = path, ["TZ"] = "CST-8" });
 }

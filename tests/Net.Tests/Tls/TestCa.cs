@@ -36,8 +36,8 @@ internal sealed class TestCa : IDisposable
         string[] dnsNames,
         bool serverUse = true,
         bool clientUse = true,
-        int fromDays = -1,
-        int toDays = 10,
+        double fromDays = -1,
+        double toDays = 10,
         ECDsa? forger = null,
         X509Extension[]? more = null)
     {

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Daemon.Cli.Debug;
 
@@ -134,8 +135,8 @@ internal sealed class DebugCollector(ConsulClient client, string folder, Action<
     /// <summary>Formats the current time as Consul does: <c>2026-11-23 03:07:57.7974923 +0000 UTC</c>.</summary>
     private static string TimeText()
     {
-        DateTimeOffset now = DateTimeOffset.Now;
-        TimeZoneInfo zone = TimeZoneInfo.Local;
+        DateTimeOffset now = ProcessTimeZone.GetHostNow(TimeProvider.System);
+        TimeZoneInfo zone = ProcessTimeZone.Host;
         string offset = now.ToString("zzz", CultureInfo.InvariantCulture).Replace(":", "", StringComparison.Ordinal);
         string name = zone.IsDaylightSavingTime(now) ? zone.DaylightName : zone.StandardName;
         if (name == TimeZoneInfo.Utc.StandardName) name = "UTC";

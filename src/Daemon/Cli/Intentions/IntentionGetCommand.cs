@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Net.Platform;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cli.Intentions;
@@ -69,7 +70,7 @@ internal sealed class IntentionGetCommand() : IntentionCommand("get")
     private static string GetTime(string text)
     {
         DateTime utc = GoTime.TryParse(text, out GoTime time) ? time.ToUtc() : default;
-        TimeZoneInfo zone = TimeZoneInfo.Local;
+        TimeZoneInfo zone = ProcessTimeZone.Host;
         TimeSpan offset = utc == default ? TimeSpan.Zero : zone.GetUtcOffset(utc);
         string name = offset == TimeSpan.Zero ? "UTC" : zone.IsDaylightSavingTime(utc) ? zone.DaylightName : zone.StandardName;
         return string.Create(CultureInfo.InvariantCulture, $"{utc + offset:dddd, dd-MMM-yy HH:mm:ss} {name}");

@@ -136,7 +136,7 @@ internal sealed class AgentLogging : ILoggerFactory, IAsyncDisposable
     internal void Write(LogLevel level, string module, string? message, LogTemplate? template,
         IReadOnlyList<KeyValuePair<string, object?>> values, Exception? exception)
     {
-        var entry = new LogEvent(_time.GetLocalNow(), level, module, message, template, values, exception);
+        var entry = new LogEvent(ProcessTimeZone.GetHostNow(_time), level, module, message, template, values, exception);
         byte[]? text = null;
         byte[]? json = null;
         if (level >= _level && _pumps.Length > 0)
