@@ -22,6 +22,8 @@ internal readonly record struct HistoryPosition
     /// <summary>The Raft index; 0 if only a server can find it.</summary>
     public ulong Index { get; private init; }
 
+    public bool IsDuration => AgeNs > 0;
+
     /// <summary>How long ago, by the clock of the server that finds the index.</summary>
     private long AgeNs { get; init; }
 
@@ -41,5 +43,5 @@ internal readonly record struct HistoryPosition
     }
 
     /// <summary>Returns the time that the position names, or null if it names none.</summary>
-    public GoTime? GetTime(GoTime now) => AgeNs > 0 ? now.AddNanoseconds(-AgeNs) : Time;
+    public GoTime? GetTime(GoTime now) => IsDuration ? now.AddNanoseconds(-AgeNs) : Time;
 }

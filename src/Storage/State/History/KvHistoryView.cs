@@ -59,16 +59,24 @@ public sealed class KvHistoryView
     }
 
     /// <summary>Finds the index of the state at a time, by the clocks of the leaders that made the changes.</summary>
+    /// <param name="isDuration">Whether the time was counted back from <paramref name="now"/>.</param>
     /// <returns>Null on success, or the reason why the state is unknown.</returns>
-    public string? FindIndexAt(GoTime time, out ulong index)
+    public string? FindIndexAt(GoTime time, GoTime now, bool isDuration, out ulong index)
     {
         index = 0;
         if (FindOldestTime() is not { } oldest) return KvHistoryErrors.Incomplete("the time of the oldest index is unknown; use an index");
-        if (time.IsBefore(oldest)) return KvHistoryErrors.Incomplete($"the oldest time is {oldest}");
-        IEnumerable<KvHistoryRecord> all = _changed.SelectMany(static records => records);
-        ulong next = all.Where(record => time.IsBefore(record.Time)).Select(static record => record.Index).Append(ulong.MaxValue).Min();
+        KvTimeBoundary boundary = KvTimeBoundary.Find(_tables, _rule, time, now);
+        bool isOldestTimeWrong = KvTimeBoundary.IsAhead(oldest, now) && boundary.LastBefore > 0;
+        if (time.IsBefore(oldest) && !isOldestTimeWrong) return KvHistoryErrors.Incomplete($"the oldest time is {oldest}");
+        // If the clock is behind now, a duration that spans its step reaches back too far.
+        if (isDuration && boundary.LastFuture > boundary.LastBefore)
+            return KvHistoryErrors.Incomplete("a clock was set back within that duration; use an index");
         // Changes that were pruned by count have no time. Choosing the last known change makes a read fail if one of them may be later.
-        index = all.Select(static record => record.Index).Where(changed => changed < next).Append(_rule.OldestIndex).Max();
+        ulong last = _changed.SelectMany(static records => records).Select(static record => record.Index)
+            .Where(changed => changed < boundary.FirstAfter).DefaultIfEmpty().Max();
+        if (last > boundary.LastBefore)
+            return KvHistoryErrors.Incomplete($"a clock was wrong, so index {last} may be before or after {time}; use an index");
+        index = Math.Max(last, _rule.OldestIndex);
         return null;
     }
 

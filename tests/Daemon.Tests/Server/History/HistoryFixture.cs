@@ -8,15 +8,21 @@ public abstract class HistoryFixture : IAsyncLifetime
 {
     protected const string Rule = "/v1/operator/kv-history/app/";
 
+    private readonly SkewedTime _skewed;
+
+    protected HistoryFixture() => _skewed = new SkewedTime(Time);
+
     protected FakeTimeProvider Time { get; } = new();
 
     private protected TestServer Server { get; private set; } = null!;
 
     protected ulong LastIndex => Server.Raft.LastIndex;
 
-    public async Task InitializeAsync() => Server = await TestServer.StartAsync(time: Time);
+    public async Task InitializeAsync() => Server = await TestServer.StartAsync(time: _skewed);
 
     public Task DisposeAsync() => Server.DisposeAsync().AsTask();
+
+    protected void StepWallClock(TimeSpan step) => _skewed.StepWallClock(step);
 
     private protected async Task<Reply> PutAsync(string target, string? body = null)
     {

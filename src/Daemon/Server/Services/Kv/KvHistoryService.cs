@@ -76,7 +76,8 @@ internal sealed class KvHistoryService(IServerContext server, BlockingQuery quer
         GoTime now = Now;
         if (position.GetTime(now) is not { } time) return history.FindPreviousIndex(out index);
         return now.IsBefore(time)
-            ? KvHistoryErrors.Invalid($"{time} is in the future; the server's time is {now}") : history.FindIndexAt(time, out index);
+            ? KvHistoryErrors.Invalid($"{time} is in the future; the server's time is {now}")
+            : history.FindIndexAt(time, now, position.IsDuration, out index);
     }
 
     private ValueTask<RpcResult<IReadOnlyList<DirEntry>>> ReadAtAsync(KvHistoryQuery request, ResolvedToken caller)
