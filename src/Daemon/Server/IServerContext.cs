@@ -20,6 +20,9 @@ internal interface IServerContext
 
     TimeProvider Time { get; }
 
+    /// <summary>Replaces <see cref="Time"/> wherever data is permanently deleted by age.</summary>
+    RetentionClock Retention { get; }
+
     /// <summary>Resolves tokens to their permissions.</summary>
     ITokenResolver Tokens => OpenAccess.Instance;
 

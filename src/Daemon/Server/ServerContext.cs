@@ -52,6 +52,8 @@ internal sealed class ServerContext(
 
     public TimeProvider Time => agent.Time;
 
+    public RetentionClock Retention { get; } = new(agent.Time, agent.Loggers.CreateLogger("agent.server"));
+
     public ITokenResolver Tokens => tokens;
 
     public IMetrics Metrics => agent.Metrics;

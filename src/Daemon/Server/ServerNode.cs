@@ -72,6 +72,7 @@ internal sealed class ServerNode : IAgentRole
     private readonly LeaveSequence _leave;
     private readonly Bootstrapper? _bootstrapper;
     private DeferredBootstrap? _deferred;
+    private ITimer? _clockSampling;
 
     /// <summary>Opens the on-disk state. The node does not participate in the cluster until <see cref="StartAsync"/> is called.</summary>
     /// <exception cref="IOException">The data directory is corrupt, in use, unwritable, or from a newer version.</exception>
@@ -203,6 +204,7 @@ internal sealed class ServerNode : IAgentRole
         _leadership.Loop.Start();
         _gauges.Start();
         _diskGauges.Start();
+        _clockSampling = _server.Retention.StartSampling();
         _coordinates.Start();
         _leadership.ClusterId.Start();
         if (_deferred is null)
@@ -308,6 +310,7 @@ internal sealed class ServerNode : IAgentRole
         await Network.Pool.DisposeAsync();
         _gauges.Dispose();
         _diskGauges.Dispose();
+        if (_clockSampling is not null) await _clockSampling.DisposeAsync();
         await _leadership.Absence.DisposeAsync();
         await _coordinates.DisposeAsync();
         if (_bootstrapper is not null) await _bootstrapper.DisposeAsync();

@@ -63,6 +63,7 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
             ?? new PrimaryRouting(isEnabled: false, datacenter, datacenter, static () => false) { HasMesh = true };
         Datacenter = datacenter;
         Time = time;
+        Retention = new RetentionClock(time, NullLogger.Instance);
         NodeName = name;
         Store = new StateStore(new WatchHub(_timers), TimeProvider.System, Metrics);
         Snapshots = new MemorySnapshotStore(TimeProvider.System);
@@ -195,6 +196,8 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
     public AgentConfig Config { get; }
 
     public TimeProvider Time { get; }
+
+    public RetentionClock Retention { get; }
 
     public string Datacenter { get; }
 

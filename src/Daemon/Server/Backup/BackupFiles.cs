@@ -45,10 +45,11 @@ internal sealed class BackupFiles(string directory, string node)
     /// <param name="files">The snapshots, newest first.</param>
     /// <param name="retain">The number of snapshots to retain, or 0 for no limit.</param>
     /// <param name="retainTime">The maximum age, or zero for no limit.</param>
+    /// <param name="retentionNow">The time of the <see cref="RetentionClock"/>, from which ages are measured.</param>
     public static IEnumerable<string> Outdated(
-        IReadOnlyList<(string Path, DateTime Time)> files, int retain, TimeSpan retainTime, DateTime now) =>
+        IReadOnlyList<(string Path, DateTime Time)> files, int retain, TimeSpan retainTime, DateTime now, DateTime retentionNow) =>
         from series in files.GroupBy(each => each.Time > now)
         from file in series.Index().Skip(1)
-        where (retain > 0 && file.Index >= retain) || (retainTime > TimeSpan.Zero && now - file.Item.Time > retainTime)
+        where (retain > 0 && file.Index >= retain) || (retainTime > TimeSpan.Zero && retentionNow - file.Item.Time > retainTime)
         select file.Item.Path;
 }

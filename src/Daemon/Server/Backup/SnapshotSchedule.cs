@@ -241,8 +241,8 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
     {
         try
         {
-            DateTime now = _server.Time.GetUtcNow().UtcDateTime;
-            foreach (string path in BackupFiles.Outdated(files.List(), config.Retain, config.RetainTime, now))
+            DateTime now = _server.Time.GetUtcNow().UtcDateTime, retentionNow = _server.Retention.GetUtcNow();
+            foreach (string path in BackupFiles.Outdated(files.List(), config.Retain, config.RetainTime, now, retentionNow))
                 GradualDeleter.Shared.Delete(path);
         }
         catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)

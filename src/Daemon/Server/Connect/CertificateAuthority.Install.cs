@@ -65,7 +65,7 @@ internal sealed partial class CertificateAuthority
             ?? await provider.ImportIntermediateAsync(certificate, root.RootCert);
         if (error is not null) return RpcResult<CARoot>.Fail("Failed to set the intermediate certificate with the CA provider: " + error);
         if (!context.IsPrimary) ConnectLog.IntermediateReceived(logger);
-        return RootRecord.WithIntermediate(RootRecord.WithoutExpired(root, context.Now), certificate);
+        return RootRecord.WithIntermediate(RootRecord.WithoutExpired(root, context.Server.Retention.GetUtcNow()), certificate);
     }
 
     /// <summary>Makes a provider sign under a committed root. It replaces the active provider even if there is an error.</summary>

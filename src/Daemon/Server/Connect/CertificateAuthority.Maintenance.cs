@@ -90,10 +90,11 @@ internal sealed partial class CertificateAuthority
         RpcResult<ProviderSettings> settings = ProviderSettings.Read(context.State.CaConfiguration(watches: null)?.Config);
         if (settings.Error is { } error) return error;
         var roots = context.State.CaRoots(watches: null);
-        GoTime limit = GoTime.From((context.Now - (settings.Value.LeafLifetime * 2)).UtcDateTime);
+        DateTime now = context.Server.Retention.GetUtcNow();
+        GoTime limit = GoTime.From(now - (settings.Value.LeafLifetime * 2));
         CARoot[] retained = [.. roots.Value.Where(root => root.Active || root.RotatedOutAt.IsZero || !root.RotatedOutAt.IsBefore(limit))];
         foreach (CARoot old in roots.Value.Except(retained)) ConnectLog.RootPruned(logger, old.Id);
-        retained = [.. retained.Select(root => RootRecord.WithoutExpired(root, context.Now))];
+        retained = [.. retained.Select(root => RootRecord.WithoutExpired(root, now))];
         if (retained.SequenceEqual(roots.Value)) return null;
         return (await context.ApplyAsync(new CARequest { Op = CARequest.SetRoots, Index = roots.Index, Roots = retained })).Error;
     }

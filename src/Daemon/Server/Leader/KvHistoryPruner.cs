@@ -1,18 +1,16 @@
 using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
-using Consul.Fast.Storage.State;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Leader;
 
 /// <summary>Prunes key versions by age. The command carries the leader's time, so that every server prunes the same versions.</summary>
-internal sealed partial class KvHistoryPruner(StateStore store, CommandProposer commands, TimeProvider time, ILogger logger)
-    : ILeaderRoutine
+internal sealed partial class KvHistoryPruner(IServerContext server, CommandProposer commands, ILogger logger) : ILeaderRoutine
 {
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
 
-    private readonly BackgroundTask _task = new("KV history pruning", time, logger);
+    private readonly BackgroundTask _task = new("KV history pruning", server.Time, logger);
 
     /// <inheritdoc/>
     public ValueTask<string?> StartAsync(CancellationToken leadership)
@@ -26,12 +24,12 @@ internal sealed partial class KvHistoryPruner(StateStore store, CommandProposer 
 
     private async Task RunAsync(CancellationToken leadership)
     {
-        using var timer = new PeriodicTimer(Interval, time);
+        using var timer = new PeriodicTimer(Interval, server.Time);
         // The first check does not wait, because this server may be the leader for less than one interval.
         do
         {
-            var command = new KvHistoryRequest { Op = KvHistoryRequest.Prune, Now = GoTime.From(time.GetUtcNow().UtcDateTime) };
-            while (!leadership.IsCancellationRequested && store.Current.HasExpiredKvVersions(command.Now))
+            var command = new KvHistoryRequest { Op = KvHistoryRequest.Prune, Now = GoTime.From(server.Retention.GetUtcNow()) };
+            while (!leadership.IsCancellationRequested && server.Store.Current.HasExpiredKvVersions(command.Now))
             {
                 if (ProposalError.Describe(await commands.ProposeAsync(command)) is not { } error) continue;
                 LogFailed(logger, error);

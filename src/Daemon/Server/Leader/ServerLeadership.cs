@@ -35,7 +35,7 @@ internal sealed record ServerLeadership(
         var expiryGrace = new ExpiryGrace(server, () => server.Network.Servers.All, server.Network.Probe.GetStatsAsync);
         var expirer = new KeyExpirer(server, commands, logger, expiryGrace.WaitAsync);
         var resultClock = new ResultClockStarter(commands.Envelopes);
-        var pruner = new KvHistoryPruner(server.Store, commands, server.Time, logger);
+        var pruner = new KvHistoryPruner(server, commands, logger);
         var gateways = new GatewayStatusWriter(server, commands, logger);
         var marker = new RestoreMarker(server.Store, commands);
         var older = new OlderServerTracker(server.Levels, agent.Config.Server.InitialStateLevel, server.Time, logger);

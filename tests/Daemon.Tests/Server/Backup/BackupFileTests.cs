@@ -17,14 +17,14 @@ public sealed class BackupFileTests
     public void Expired_and_excess_snapshots_are_pruned(int retain, int hours, string removed)
     {
         (string, DateTime)[] files = [("a", s_now.AddHours(-2)), ("b", s_now.AddHours(-4)), ("c", s_now.AddHours(-6)), ("d", s_now.AddHours(-8))];
-        Assert.Equal(removed, string.Concat(BackupFiles.Outdated(files, retain, TimeSpan.FromHours(hours), s_now)));
+        Assert.Equal(removed, string.Concat(BackupFiles.Outdated(files, retain, TimeSpan.FromHours(hours), s_now, s_now)));
     }
 
     [Fact]
     public void Snapshots_from_the_future_do_not_displace_new_ones()
     {
         (string, DateTime)[] files = [("y", s_now.AddDays(9)), ("x", s_now.AddDays(8)), ("b", s_now), ("a", s_now.AddHours(-1))];
-        Assert.Equal(["x", "a"], BackupFiles.Outdated(files, retain: 1, TimeSpan.Zero, s_now));
+        Assert.Equal(["x", "a"], BackupFiles.Outdated(files, retain: 1, TimeSpan.Zero, s_now, s_now));
     }
 
     [Fact]

@@ -126,7 +126,7 @@ public sealed class HistoryApiTests : IAsyncLifetime
         _time.Advance(TimeSpan.FromHours(1));
         await PutAsync("/v1/kv/app/recent", "1");
         ulong recent = LastIndex;
-        var pruner = new KvHistoryPruner(_server.Store, _server.Commands, _time, NullLogger.Instance);
+        var pruner = new KvHistoryPruner(_server, _server.Commands, NullLogger.Instance);
         await pruner.StartAsync(default);
         await Until.True(() => StoredRule.Versions == 1, "the old versions to be pruned");
         await pruner.StopAsync();

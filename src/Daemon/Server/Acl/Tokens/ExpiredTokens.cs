@@ -19,6 +19,8 @@ internal sealed class ExpiredTokens(AclContext acl, ILogger logger)
     /// <summary>The polling interval when no token is due to expire.</summary>
     private static readonly TimeSpan s_sleep = TimeSpan.FromMinutes(10);
 
+    private GoTime RetentionTime => GoTime.From(acl.Server.Retention.GetUtcNow());
+
     /// <summary>Runs until canceled.</summary>
     public async Task RunAsync(CancellationToken leading)
     {
@@ -47,13 +49,13 @@ internal sealed class ExpiredTokens(AclContext acl, ILogger logger)
     private TimeSpan Until(GoTime? expiry)
     {
         if (expiry is not { } end) return s_sleep;
-        TimeSpan left = TimeSpan.FromTicks(end.NanosecondsSince(acl.Now) / TimeSpan.NanosecondsPerTick);
+        TimeSpan left = TimeSpan.FromTicks(end.NanosecondsSince(RetentionTime) / TimeSpan.NanosecondsPerTick);
         return left < s_sleep ? left : s_sleep;
     }
 
     private async ValueTask DeleteAsync(bool local, CancellationToken leading)
     {
-        IReadOnlyList<AclToken> expired = acl.State.ExpiredAclTokens(local, acl.Now, BatchMax);
+        IReadOnlyList<AclToken> expired = acl.State.ExpiredAclTokens(local, RetentionTime, BatchMax);
         if (expired.Count == 0) return;
         string locality = local ? "local" : "global";
         AclLog.DeletingExpired(logger, expired.Count, locality);
