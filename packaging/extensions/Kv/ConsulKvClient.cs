@@ -18,7 +18,7 @@ public sealed class ConsulKvClient
 
     internal ConsulKvClient(AgentClient agent, ILogger logger) => (_agent, _logger) = (agent, logger);
 
-    /// <summary>Returns a key, or null if it does not exist.</summary>
+    /// <summary>Reads a key. The result is null for an absent key.</summary>
     public async Task<KvEntry?> GetAsync(string key, CancellationToken cancellationToken = default)
     {
         var request = new AgentRequest(HttpMethod.Get, CreatePath("kv", key));

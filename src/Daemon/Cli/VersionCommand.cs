@@ -9,11 +9,11 @@ internal sealed class VersionCommand : FlagCommand
 {
     private readonly Flag<string> _format;
 
-    public VersionCommand() => _format = Flags.String("format", "Output format {pretty|json}.", "pretty");
+    public VersionCommand() => _format = Flags.String("format", "Prints text (pretty) or JSON (json).", "pretty");
 
     public override string Name => "version";
 
-    public override string Synopsis => "Prints the Consul version";
+    public override string Synopsis => "Prints this binary's version and API level";
 
     protected override string Usage => """
         Usage: consul-fast version [options]

@@ -38,11 +38,13 @@ internal sealed class AgentCommand : ICommand
 
     public string Name => "agent";
 
-    public string Synopsis => "Runs a Consul agent";
+    public string Synopsis => "Runs a server or a client agent";
 
     public string Help => HelpText.ForCommand(
         "Usage: consul-fast agent [options]\n\n"
-        + "  Starts the Consul agent and runs until an interrupt is received. The\n  agent represents a single node in a cluster."
+        + "  Runs this node's agent in the foreground. It serves the HTTP API and DNS, runs\n"
+        + "  health checks, and gossips with the other members. With -server, it also\n"
+        + "  stores the replicated state. SIGHUP reloads it; SIGINT and SIGTERM stop it."
         + Examples.Format(Name),
         _flagSet);
 

@@ -51,7 +51,7 @@ internal static class CommandList
         new InitRebuildCommand(),
         new InitRemoveCommand(),
         new InitSyncCommand(),
-        Group("intention", "Interact with Connect service intentions", "Intentions control which services may connect to each other."),
+        Group("intention", "Manages which services may call which", "Intentions control which services may connect to each other."),
         new IntentionCheckCommand(),
         new IntentionCreateCommand(),
         new IntentionDeleteCommand(),
@@ -77,16 +77,16 @@ internal static class CommandList
         new ReloadCommand(),
         new RttCommand(),
         .. Services(),
-        Group("snapshot", "Saves, restores and inspects snapshots of Consul server state", "Manages server state snapshots."),
+        Group("snapshot", "Backs up, examines and restores the cluster's state", "A snapshot is a file with the whole replicated state."),
         new SnapshotDecodeCommand(),
         new SnapshotInspectCommand(),
         new SnapshotRestoreCommand(),
         new SnapshotSaveCommand(),
         new SnapshotVerifyCommand(),
-        Group("tls", "Builtin helpers for creating CAs and certificates", "Creates TLS certificates for Consul agents."),
-        Group("tls ca", "Helpers for CAs", "Creates certificate authorities."),
+        Group("tls", "Creates the certificates that secure agents", "These commands work on local files, and need no agent."),
+        Group("tls ca", "Creates a CA for agent certificates", "The CA signs the certificates with which agents verify each other."),
         new TlsCaCreateCommand(),
-        Group("tls cert", "Helpers for certificates", "Creates certificates signed by a CA."),
+        Group("tls cert", "Issues and renews agent certificates", "Creates certificates signed by a CA."),
         new TlsCertCreateCommand(),
         new TlsCertRenewCommand(),
         Group("troubleshoot", "Tools for finding connectivity problems", "Finds connectivity problems between hosts."),
@@ -98,9 +98,9 @@ internal static class CommandList
 
     private static IReadOnlyList<ICommand> Operator() =>
     [
-        Group("operator", "Provides cluster-level tools for Consul operators", "Tools for cluster operators."),
-        Group("operator autopilot", "Provides tools for modifying Autopilot configuration",
-            "Tools for Autopilot, which manages the servers of a cluster."),
+        Group("operator", "Examines and repairs the servers",
+            "These commands concern a datacenter's servers, their load and their settings."),
+        Group("operator autopilot", "Shows and tunes autopilot", "Autopilot promotes stable servers to voters, and removes dead ones."),
         new OperatorAutopilotGetConfigCommand(),
         new OperatorAutopilotSetConfigCommand(),
         new OperatorAutopilotStateCommand(),
@@ -108,7 +108,7 @@ internal static class CommandList
         new HistoryRuleDeleteCommand(),
         new HistoryRuleListCommand(),
         new HistoryRuleSetCommand(),
-        Group("operator raft", "Provides tools for the Raft subsystem", "Tools for the state of Consul's Raft subsystem."),
+        Group("operator raft", "Shows and changes Raft's members and leader", "Raft replicates the state among a datacenter's servers."),
         new OperatorRaftListPeersCommand(),
         new OperatorRaftRaiseLevelCommand(),
         new OperatorRaftRecoverCommand(),
@@ -133,7 +133,7 @@ internal static class CommandList
 
     private static IReadOnlyList<ICommand> Services() =>
     [
-        Group("services", "Interact with services", "This command has subcommands for interacting with the services of an agent."),
+        Group("services", "Registers, removes and exports services", "An instance is registered with the agent on its node."),
         new ServicesDeregisterCommand(),
         new ServicesExportCommand(),
         new ServicesExportedServicesCommand(),
@@ -142,14 +142,14 @@ internal static class CommandList
 
     private static IReadOnlyList<ICommand> Records() =>
     [
-        Group("catalog", "Interact with the catalog", "This command has subcommands for interacting with Consul's catalog."),
+        Group("catalog", "Lists datacenters, nodes and services", "The catalog is the servers' record of all nodes and their services."),
         new CatalogDatacentersCommand(),
         new CatalogNodesCommand(),
         new CatalogServicesCommand(),
-        Group("checks", "Shows and runs the health checks of an agent", "This command has subcommands for the health checks of one agent."),
+        Group("checks", "Shows and runs the health checks of an agent", "Each agent runs the checks of its own node and services."),
         new ChecksListCommand(),
         new ChecksRunCommand(),
-        Group("config", "Interact with Consul's Centralized Configurations", "Manages cluster-wide configuration entries."),
+        Group("config", "Reads and writes config entries", "Manages cluster-wide configuration entries."),
         new ConfigDeleteCommand(),
         new ConfigListCommand(),
         new ConfigReadCommand(),
@@ -158,9 +158,9 @@ internal static class CommandList
 
     private static IReadOnlyList<ICommand> Mesh() =>
     [
-        Group("connect", "Interact with Consul Connect", "This command has subcommands for interacting with the service mesh."),
-        Group(
-            "connect ca", "Interact with the Consul Connect Certificate Authority (CA)", "The mesh's certificate authority."),
+        Group("connect", "Runs the service mesh's proxies and manages its CA",
+            "The mesh connects services through proxies with mutual TLS."),
+        Group("connect ca", "Configures and rotates the mesh CA", "The mesh's certificate authority."),
         new ConnectCaGetConfigCommand(),
         new ConnectCaRotateCommand(),
         new ConnectCaSetConfigCommand(),
@@ -172,14 +172,15 @@ internal static class CommandList
 
     private static IReadOnlyList<ICommand> AccessControl() =>
     [
-        Group("acl", "Interact with Consul's ACLs", "This command has subcommands for interacting with Consul's ACLs."),
-        Group("acl auth-method", "Manage Consul's ACL auth methods", "Auth methods are identity providers whose users can log in."),
+        Group("acl", "Manages tokens and their permissions",
+            "ACLs decide what a request may read and write, by the token that it carries."),
+        Group("acl auth-method", "Manages the ways to log in", "Auth methods are identity providers whose users can log in."),
         new AuthMethodCreateCommand(),
         new AuthMethodDeleteCommand(),
         new AuthMethodListCommand(),
         new AuthMethodReadCommand(),
         new AuthMethodUpdateCommand(),
-        Group("acl binding-rule", "Manage Consul's ACL binding rules", "Binding rules determine a user's permissions at login."),
+        Group("acl binding-rule", "Manages what a login grants", "Binding rules determine a user's permissions at login."),
         new BindingRuleCreateCommand(),
         new BindingRuleDeleteCommand(),
         new BindingRuleListCommand(),
@@ -187,13 +188,14 @@ internal static class CommandList
         new BindingRuleUpdateCommand(),
         new AclBootstrapCommand(),
         new AclExplainCommand(),
-        Group("acl policy", "Manage Consul's ACL policies", "This command has subcommands for managing Consul's ACL policies."),
+        Group("acl policy", "Manages named sets of rules", "A policy's rules grant or deny access to keys, services and other resources."),
         new AclDeleteCommand(AclKind.Policy),
         new AclListCommand(AclKind.Policy),
         new AclReadCommand(AclKind.Policy),
         new PolicyCreateCommand(),
         new PolicyUpdateCommand(),
-        Group("acl role", "Manage Consul's ACL roles", "This command has subcommands for managing Consul's ACL roles."),
+        Group("acl role", "Manages groups of policies and identities",
+            "A role gives the same permissions to every token that links to it."),
         new AclDeleteCommand(AclKind.Role),
         new AclListCommand(AclKind.Role),
         new AclReadCommand(AclKind.Role),
@@ -204,7 +206,8 @@ internal static class CommandList
         new TemplatedPolicyListCommand(),
         new TemplatedPolicyPreviewCommand(),
         new TemplatedPolicyReadCommand(),
-        Group("acl token", "Manage Consul's ACL tokens", "This command has subcommands for managing Consul's ACL tokens."),
+        Group("acl token", "Issues, changes and revokes tokens",
+            "A token is a secret with the permissions of its policies, roles and identities."),
         new AclDeleteCommand(AclKind.Token),
         new AclListCommand(AclKind.Token),
         new TokenCloneCommand(),
@@ -216,7 +219,7 @@ internal static class CommandList
 
     private static ICommand[] Keys() =>
     [
-        Group("kv", "Interact with the key-value store", "This command has subcommands for interacting with the key-value store."),
+        Group("kv", "Reads and writes keys and their history", "The KV store holds small values under names such as app/config."),
         new KvDeleteCommand(),
         new KvDiffCommand(),
         new KvExportCommand(),

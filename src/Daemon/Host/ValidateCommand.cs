@@ -14,20 +14,22 @@ internal sealed class ValidateCommand : FlagCommand
 
     public ValidateCommand()
     {
-        _format = Flags.String(
-            "config-format", "Config files are in this format irrespective of their extension. Must be 'hcl' or 'json'.");
-        _quiet = Flags.Bool("quiet", "When given, a successful run will produce no output.");
+        _format = Flags.String("config-format", "Parses every file as hcl or as json, whatever its name.");
+        _quiet = Flags.Bool("quiet", "Prints only errors.");
     }
 
     public override string Name => "validate";
 
-    public override string Synopsis => "Validate config files/directories";
+    public override string Synopsis => "Checks configuration files without starting an agent";
 
     protected override string Usage => """
         Usage: consul-fast validate [options] FILE_OR_DIRECTORY...
 
-          Checks configuration files as "consul-fast agent" would at startup, without
-          starting an agent. The files must form a complete configuration.
+          Loads the files and directories as one configuration, and reports errors and
+          warnings. Pass everything that the agent loads, because settings depend on
+          each other. To include an agent's flags and environment variables, use "agent
+          -validate".
+
           Unusable TLS files cause only a warning, because a configuration is often
           validated on a host that does not have them.
 

@@ -25,9 +25,9 @@ internal sealed class WatchCommand : ClientCommand
     public WatchCommand()
         : base(ClientFlagSets.Server)
     {
-        _type = Flags.String("type", "Watch type: key, keyprefix, services, nodes, service, checks or event.");
+        _type = Flags.String("type", "What to watch: checks, event, key, keyprefix, nodes, service or services.");
         _key = Flags.String("key", "The key to watch. Only for -type=key.");
-        _prefix = Flags.String("prefix", "The key prefix to watch. Only for -type=keyprefix.");
+        _prefix = Flags.String("prefix", "Watches all keys that start with this text. Only for -type=keyprefix.");
         _service = Flags.String("service", "The service to watch. Required for the type service, optional for checks.");
         _tags = Flags.Strings("tag", "A tag that service instances must have. Only for -type=service. "
             + "May be repeated.");
@@ -41,7 +41,7 @@ internal sealed class WatchCommand : ClientCommand
 
     public override string Name => "watch";
 
-    public override string Synopsis => "Watch for changes in Consul";
+    public override string Synopsis => "Runs a command whenever a query's result changes";
 
     protected override string ConnectPrefix => "";
 

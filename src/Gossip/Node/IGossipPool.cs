@@ -52,7 +52,7 @@ public interface IGossipPool : IMembership
     /// <summary>Lists the installed keys with the number of members that have each.</summary>
     Task<KeyReport?> ListKeysAsync(byte relayFactor = 0);
 
-    /// <summary>Returns the network coordinate of the local node or of a member, or null if it was never measured.</summary>
+    /// <summary>Returns this node's or a member's network coordinate, or null if it was never measured.</summary>
     Task<NodeCoordinate?> CoordinateAsync(string? node = null);
 
     /// <summary>UDP traffic since startup.</summary>

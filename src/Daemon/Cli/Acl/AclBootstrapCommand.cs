@@ -11,7 +11,7 @@ internal sealed class AclBootstrapCommand : AclCommand
 
     public override string Name => "acl bootstrap";
 
-    public override string Synopsis => "Bootstrap Consul's ACL system";
+    public override string Synopsis => "Issues a cluster's first management token";
 
     protected override string Usage => """
         Usage: consul-fast acl bootstrap [options] [SECRET FILE]

@@ -23,7 +23,7 @@ internal abstract class AclCommand(AclKind kind, string verb, ClientFlagSets set
     /// <summary>Adds the flags of commands that print objects.</summary>
     protected void AddOutputFlags(bool hasMeta = true)
     {
-        _format = Flags.String("format", "Output format {pretty|json}.", "pretty");
+        _format = Flags.String("format", "Prints text (pretty) or JSON (json).", "pretty");
         string help = kind.HasHash
             ? $"Also show the content hash and Raft indexes of each {kind.Word}" : "Also show the Raft create and modify indexes.";
         if (hasMeta) _meta = Flags.Bool("meta", help);

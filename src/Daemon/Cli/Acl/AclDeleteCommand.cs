@@ -12,19 +12,19 @@ internal sealed class AclDeleteCommand : AclCommand
     public AclDeleteCommand(AclKind kind)
         : base(kind, "delete")
     {
-        _id = Flags.String("id", $"The ID of the {kind.Word} to delete, or a unique ID prefix");
+        _id = Flags.String("id", $"Selects the {kind.Word} by its ID, or by an unambiguous start of it.");
         if (kind == AclKind.Token) _accessor = Flags.String("accessor-id", "Alias for -id");
-        else _name = Flags.String("name", $"The name of the {kind.Word} to delete");
+        else _name = Flags.String("name", $"Selects the {kind.Word} by its name.");
     }
 
-    public override string Synopsis => $"Delete an ACL {Kind.Word}";
+    public override string Synopsis => $"Removes one {Kind.Word}";
 
     protected override string Usage => $"""
         Usage: consul-fast acl {Kind.Word} delete [options]
 
           Deletes an ACL {Kind.Word}.
 
-              $ consul-fast acl {Kind.Word} delete -id b6b85
+              $ consul-fast acl {Kind.Word} delete -id 7c1e
         """;
 
     protected override Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -20,19 +20,20 @@ internal sealed class AclLinkFlags
     /// <param name="prefix">The prefix of the flag names.</param>
     public AclLinkFlags(FlagSet flags, AclKind kind, string prefix = "")
     {
-        string use = $"to use for this {kind.Word}. May be specified multiple times";
-        _policyIds = flags.Strings(prefix + "policy-id", $"ID of a policy {use}");
-        _policyNames = flags.Strings(prefix + "policy-name", $"Name of a policy {use}");
+        string links = $"Links the {kind.Word} to";
+        const string Repeat = "Repeat it for several.";
+        _policyIds = flags.Strings(prefix + "policy-id", $"{links} the policy whose ID starts with this. {Repeat}");
+        _policyNames = flags.Strings(prefix + "policy-name", $"{links} the policy with this name. {Repeat}");
         if (kind == AclKind.Token)
         {
-            _roleIds = flags.Strings(prefix + "role-id", $"ID of a role {use}");
-            _roleNames = flags.Strings(prefix + "role-name", $"Name of a role {use}");
+            _roleIds = flags.Strings(prefix + "role-id", $"{links} the role whose ID starts with this. {Repeat}");
+            _roleNames = flags.Strings(prefix + "role-name", $"{links} the role with this name. {Repeat}");
         }
 
         _services = flags.Strings(
             prefix + "service-identity",
-            $"Name of a service identity {use}. Format is the SERVICENAME or SERVICENAME:DATACENTER1,DATACENTER2,...");
-        _nodes = flags.Strings(prefix + "node-identity", $"Name of a node identity {use}. Format is NODENAME:DATACENTER");
+            $"Grants what a service and its sidecar need: NAME, or NAME:DC1,DC2 for only those datacenters. {Repeat}");
+        _nodes = flags.Strings(prefix + "node-identity", $"Grants what a node's agent needs, as NAME:DC. {Repeat}");
     }
 
     public bool HasPolicies => _policyIds.Value.Count + _policyNames.Value.Count > 0;

@@ -6,12 +6,12 @@ internal sealed class AclListCommand : AclCommand
     public AclListCommand(AclKind kind)
         : base(kind, "list") => AddOutputFlags();
 
-    public override string Synopsis => Kind == AclKind.Token ? "List ACL tokens" : $"Lists ACL {Kind.Plural}";
+    public override string Synopsis => $"Prints all {Kind.Plural}";
 
     protected override string Usage => $"""
         Usage: consul-fast acl {Kind.Word} list [options]
 
-          Lists all the ACL {Kind.Plural}.
+          Prints the datacenter's {Kind.Plural}. The token needs acl:read.
         """;
 
     protected override Task<int> ExecuteAsync(string[] arguments, CommandContext context) => ListAsync(context);

@@ -12,20 +12,20 @@ internal sealed class AclReadCommand : AclCommand
     public AclReadCommand(AclKind kind)
         : base(kind, "read")
     {
-        _id = Flags.String("id", $"The ID of the {kind.Word} to read, or a unique ID prefix");
-        _name = Flags.String("name", $"The name of the {kind.Word} to read");
+        _id = Flags.String("id", $"Selects the {kind.Word} by its ID, or by an unambiguous start of it.");
+        _name = Flags.String("name", $"Selects the {kind.Word} by its name.");
         AddOutputFlags();
     }
 
-    public override string Synopsis => $"Read an ACL {Kind.Word}";
+    public override string Synopsis => $"Prints one {Kind.Word}";
 
     protected override string Usage => $"""
         Usage: consul-fast acl {Kind.Word} read [options]
 
           Prints the {Kind.Word} specified by -id or -name.
 
-              $ consul-fast acl {Kind.Word} read -id fdabbcb5
-              $ consul-fast acl {Kind.Word} read -name my-{Kind.Word}
+              $ consul-fast acl {Kind.Word} read -id 7c1e
+              $ consul-fast acl {Kind.Word} read -name shop
         """;
 
     protected override Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -15,7 +15,7 @@ internal sealed class AclSetAgentTokenCommand : ClientCommand
 
     public override string Name => "acl set-agent-token";
 
-    public override string Synopsis => "Assign tokens for the Consul Agent's usage";
+    public override string Synopsis => "Gives a running agent one of its own tokens";
 
     protected override string Usage => """
         Usage: consul-fast acl set-agent-token [options] TYPE TOKEN

@@ -19,7 +19,7 @@ internal sealed class AclTranslateRulesCommand : ClientCommand
 
     public override string Name => "acl translate-rules";
 
-    public override string Synopsis => "Translate the legacy rule syntax into the current syntax";
+    public override string Synopsis => "Converts legacy ACL rules to policy rules";
 
     protected override string Usage => """
         Usage: consul-fast acl translate-rules [options] TRANSLATE
@@ -27,8 +27,8 @@ internal sealed class AclTranslateRulesCommand : ClientCommand
           Translates legacy rules to the current syntax. TRANSLATE is the rules text,
           @FILE to read a file, or - to read standard input.
 
-              $ consul-fast acl translate-rules 'key "" { policy = "write"}'
-              $ consul-fast acl translate-rules -token-accessor 429cd746-03d5
+              $ consul-fast acl translate-rules 'key "shop/" { policy = "read" }'
+              $ consul-fast acl translate-rules -token-accessor 7c1e52a0
         """;
 
     /// <summary>The rules argument is arbitrary text and may look like a flag.</summary>

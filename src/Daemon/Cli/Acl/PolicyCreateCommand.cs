@@ -17,23 +17,24 @@ internal sealed class PolicyCreateCommand : AclCommand
         : base(AclKind.Policy, "create")
     {
         _policy = new PolicyFlags(Flags);
-        _fromToken = Flags.String(
-            "from-token", "The legacy token to copy the rules from, instead of -rules. Use @FILE for a file or '-' for standard input");
-        _tokenSecret = Flags.Bool("token-secret", "The token given with -from-token is a SecretID and not an AccessorID");
+        _fromToken = Flags.String("from-token",
+            "Takes the rules from the legacy token with this accessor ID, and translates them to the current syntax. Also accepts "
+            + "@FILE, or - for standard input. Excludes -rules.");
+        _tokenSecret = Flags.Bool("token-secret", "Treats the value of -from-token as the token's secret.");
         AddOutputFlags();
     }
 
-    public override string Synopsis => "Create an ACL policy";
+    public override string Synopsis => "Stores a named set of ACL rules";
 
     protected override string Usage => """
         Usage: consul-fast acl policy create -name NAME [options]
 
-          Creates a policy and prints it.
+          Stores rules under a name, and prints the policy with its new ID. The rules
+          take effect once a token or role links to the policy.
 
-              $ consul-fast acl policy create -name "new-policy" \
-                  -description "This is an example policy" \
-                  -valid-datacenter "dc1" \
-                  -rules @rules.hcl
+              $ consul-fast acl policy create -name shop-config -rules @shop.hcl
+              $ consul-fast acl policy create -name read-nodes -valid-datacenter east \
+                  -rules 'node_prefix "" { policy = "read" }'
         """;
 
     protected override Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -16,20 +16,21 @@ internal sealed class PolicyUpdateCommand : AclCommand
         : base(AclKind.Policy, "update")
     {
         _policy = new PolicyFlags(Flags);
-        _id = Flags.String("id", "The ID of the policy to update, or a unique ID prefix");
-        _noMerge = Flags.Bool("no-merge", "Do not merge with the existing policy. All fields except the ID are overwritten");
+        _id = Flags.String("id", "Selects the policy by its ID, or by an unambiguous start of it.");
+        _noMerge = Flags.Bool("no-merge", "Clears every field whose flag is omitted. The policy keeps only its ID.");
         AddOutputFlags();
     }
 
-    public override string Synopsis => "Update an ACL policy";
+    public override string Synopsis => "Changes a policy's rules or other fields";
 
     protected override string Usage => """
         Usage: consul-fast acl policy update [options]
 
-          Updates a policy and prints it. Fields that are not specified keep their
-          current values, unless -no-merge is set.
+          Changes the policy that -id or -name selects, and prints the result. With both
+          flags, it renames the policy. Each flag replaces its whole field, so -rules
+          must contain all rules. The other fields keep their values.
 
-              $ consul-fast acl policy update -id abcd -rules @rules.hcl
+              $ consul-fast acl policy update -name shop-config -rules @shop.hcl
         """;
 
     protected override Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -15,24 +15,24 @@ internal sealed class RoleCreateCommand : AclCommand
     public RoleCreateCommand()
         : base(AclKind.Role, "create")
     {
-        _name = Flags.String("name", "The new role's name. This flag is required.");
-        _description = Flags.String("description", "A description of the role");
+        _name = Flags.String("name", "The name by which tokens and binding rules refer to the role. Required.");
+        _description = Flags.String("description", "A note on what the role is for.");
         _links = new AclLinkFlags(Flags, Kind);
         _templated = TemplatedPolicyFlags.ForCreate(Flags);
         AddOutputFlags();
     }
 
-    public override string Synopsis => "Create an ACL role";
+    public override string Synopsis => "Groups policies and identities under a name";
 
     protected override string Usage => """
         Usage: consul-fast acl role create -name NAME [options]
 
-          Creates a role and prints it.
+          Stores a role, and prints it with its new ID. A token that links to the role
+          gets the permissions of all its policies, templated policies and identities.
+          The role needs at least one of them.
 
-              $ consul-fast acl role create -name "new-role" \
-                  -description "This is an example role" \
-                  -policy-name "acl-replication" \
-                  -service-identity "db:east,west"
+              $ consul-fast acl role create -name shop -policy-name shop-config \
+                  -service-identity shop
         """;
 
     protected override Task<int> ExecuteAsync(string[] arguments, CommandContext context)

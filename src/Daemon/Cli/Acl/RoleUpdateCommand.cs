@@ -18,24 +18,25 @@ internal sealed class RoleUpdateCommand : AclCommand
     public RoleUpdateCommand()
         : base(AclKind.Role, "update")
     {
-        _id = Flags.String("id", "The ID of the role to update, or a unique ID prefix");
-        _name = Flags.String("name", "The role name");
-        _description = Flags.String("description", "A description of the role");
-        _noMerge = Flags.Bool("no-merge", "Do not merge with the existing role. All fields except the ID are overwritten");
+        _id = Flags.String("id", "Selects the role by its ID, or by an unambiguous start of it. Required.");
+        _name = Flags.String("name", "Renames the role.");
+        _description = Flags.String("description", "Replaces the note on what the role is for.");
+        _noMerge = Flags.Bool("no-merge", "Builds the role from these flags alone. It keeps only its ID.");
         _links = new AclLinkFlags(Flags, Kind);
         _templated = TemplatedPolicyFlags.ForUpdate(Flags);
         AddOutputFlags();
     }
 
-    public override string Synopsis => "Update an ACL role";
+    public override string Synopsis => "Changes a role's links, name or description";
 
     protected override string Usage => """
         Usage: consul-fast acl role update [options]
 
-          Updates a role and prints it. Policies and identities are merged with the
-          existing ones, unless -no-merge is set.
+          Adds policies and identities to a role, or changes its name or description,
+          and prints the result. To remove a link, pass -no-merge with everything that
+          the role should keep.
 
-              $ consul-fast acl role update -id abcd -policy-name "token-replication"
+              $ consul-fast acl role update -id 7c1e -policy-name read-nodes
         """;
 
     protected override Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -6,7 +6,7 @@ internal sealed class TemplatedPolicyListCommand : AclCommand
     public TemplatedPolicyListCommand()
         : base(AclKind.Template, "list") => AddOutputFlags(hasMeta: false);
 
-    public override string Synopsis => "List ACL templated policies";
+    public override string Synopsis => "Prints all policy templates";
 
     protected override string Usage => """
         Usage: consul-fast acl templated-policy list [options]

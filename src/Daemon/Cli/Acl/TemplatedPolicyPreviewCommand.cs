@@ -16,15 +16,15 @@ internal sealed class TemplatedPolicyPreviewCommand : AclCommand
         AddOutputFlags(hasMeta: false);
     }
 
-    public override string Synopsis => "Preview the policy of an ACL templated policy";
+    public override string Synopsis => "Prints the rules that a template yields";
 
     protected override string Usage => """
         Usage: consul-fast acl templated-policy preview [options]
 
           Prints the policy that a template and its variables stand for.
 
-              $ consul-fast acl templated-policy preview -name builtin/service \
-                  -var name:web
+              $ consul-fast acl templated-policy preview -name builtin/node \
+                  -var name:web-1
         """;
 
     protected override Task<int> ExecuteAsync(string[] arguments, CommandContext context)

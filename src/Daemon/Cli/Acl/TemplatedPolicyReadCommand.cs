@@ -11,18 +11,18 @@ internal sealed class TemplatedPolicyReadCommand : AclCommand
     public TemplatedPolicyReadCommand()
         : base(AclKind.Template, "read")
     {
-        _name = Flags.String("name", "The name of the templated policy to read. Required.");
+        _name = Flags.String("name", "Selects the template, such as builtin/dns. Required.");
         AddOutputFlags();
     }
 
-    public override string Synopsis => "Read an ACL templated policy";
+    public override string Synopsis => "Prints one policy template";
 
     protected override string Usage => """
         Usage: consul-fast acl templated-policy read [options] -name NAME
 
           Prints a template's description and variables, and with -meta its rules.
 
-              $ consul-fast acl templated-policy read -name builtin/service
+              $ consul-fast acl templated-policy read -name builtin/dns
         """;
 
     protected override Task<int> ExecuteAsync(string[] arguments, CommandContext context)

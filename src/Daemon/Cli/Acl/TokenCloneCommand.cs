@@ -15,20 +15,20 @@ internal sealed class TokenCloneCommand : AclCommand
         : base(AclKind.Token, "clone")
     {
         _id = Flags.String(
-            "id", "The Accessor ID of the token to clone, a unique ID prefix, or 'anonymous' for the anonymous token");
+            "id", "The original token: its AccessorID, an unambiguous start of it, or 'anonymous'.");
         _accessor = Flags.String("accessor-id", "Alias for -id");
-        _description = Flags.String("description", "A description of the new cloned token");
+        _description = Flags.String("description", "A note on who uses the copy.");
         AddOutputFlags(hasMeta: false);
     }
 
-    public override string Synopsis => "Clone an ACL token";
+    public override string Synopsis => "Issues a token with another token's permissions";
 
     protected override string Usage => """
         Usage: consul-fast acl token clone [options]
 
           Creates a new token with the same permissions and prints it.
 
-              $ consul-fast acl token clone -id abcd -description "replication"
+              $ consul-fast acl token clone -id 7c1e -description "shop, canary"
         """;
 
     protected override Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -18,29 +18,28 @@ internal sealed class TokenCreateCommand : AclCommand
     public TokenCreateCommand()
         : base(AclKind.Token, "create")
     {
-        _accessor = Flags.String("accessor", "Create the token with this Accessor ID. It must be a UUID. Defaults to a random UUID");
-        _secret = Flags.String("secret", "Create the token with this Secret ID. It must be a UUID. Defaults to a random UUID");
-        _description = Flags.String("description", "A description of the token");
-        _local = Flags.Bool("local", "Create this as a datacenter local token");
-        _expiresTtl = Flags.Duration("expires-ttl", "Duration of time this token should be valid for");
+        _accessor = Flags.String("accessor", "A UUID of your choice for the AccessorID, instead of a random one.");
+        _secret = Flags.String("secret", "A UUID of your choice for the SecretID, instead of a random one.");
+        _description = Flags.String("description", "A note on who uses the token.");
+        _local = Flags.Bool("local", "Makes the token valid only in this datacenter. It is not replicated.");
+        _expiresTtl = Flags.Duration("expires-ttl", "The token's lifetime, such as 30m or 8h. Without it, the token never expires.");
         _links = new AclLinkFlags(Flags, Kind);
         _templated = TemplatedPolicyFlags.ForCreate(Flags);
         AddOutputFlags();
     }
 
-    public override string Synopsis => "Create an ACL token";
+    public override string Synopsis => "Issues a token and prints its secret";
 
     protected override string Usage => """
         Usage: consul-fast acl token create [options]
 
-          Creates a token and prints it. Policies and roles can be specified by name, by
-          ID or by a unique ID prefix.
+          Issues a token, which needs at least one policy, templated policy, role or
+          identity. In the output, SecretID is what a client sends with its requests,
+          and AccessorID names the token in other commands.
 
-              $ consul-fast acl token create -description "Replication token" \
-                  -policy-id b52fc3de-5 \
-                  -policy-name "acl-replication" \
-                  -role-name "db-updater" \
-                  -service-identity "db:east,west"
+              $ consul-fast acl token create -description "shop" -role-name shop
+              $ consul-fast acl token create -node-identity web-1:east
+              $ consul-fast acl token create -policy-name read-nodes -expires-ttl 8h
         """;
 
     protected override Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -16,21 +16,21 @@ internal sealed class TokenReadCommand : AclCommand
     public TokenReadCommand()
         : base(AclKind.Token, "read")
     {
-        _id = Flags.String("id", "The Accessor ID of the token to read, or a unique ID prefix");
+        _id = Flags.String("id", "Selects the token by its AccessorID, or by an unambiguous start of it.");
         _accessor = Flags.String("accessor-id", "Alias for -id");
         _self = Flags.Bool("self", "Read the token used for this request. Requires no additional permissions");
         _expanded = Flags.Bool("expanded", "Also show the token's roles and the rules of all its policies. Requires acl:read");
         AddOutputFlags();
     }
 
-    public override string Synopsis => "Read an ACL token";
+    public override string Synopsis => "Prints one token";
 
     protected override string Usage => """
         Usage: consul-fast acl token read [options] -id TOKENID
 
           Prints the details of a token.
 
-              $ consul-fast acl token read -id 4be56c77-82
+              $ consul-fast acl token read -id 7c1e
         """;
 
     protected override Task<int> ExecuteAsync(string[] arguments, CommandContext context)

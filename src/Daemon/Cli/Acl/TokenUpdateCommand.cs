@@ -23,36 +23,40 @@ internal sealed class TokenUpdateCommand : AclCommand
     public TokenUpdateCommand()
         : base(AclKind.Token, "update")
     {
-        _id = Flags.String("id", "The Accessor ID of the token to update, or a unique ID prefix");
+        _id = Flags.String("id", "Selects the token by its AccessorID, or by an unambiguous start of it.");
         _accessor = Flags.String("accessor-id", "Alias for -id");
-        _description = Flags.String("description", "A description of the token");
-        _mergePolicies = Flags.Bool("merge-policies", "Merge the new policies with the existing policies");
-        _mergeRoles = Flags.Bool("merge-roles", "Merge the new roles with the existing roles");
-        _mergeServices = Flags.Bool("merge-service-identities", "Merge the new service identities with the existing service identities");
-        _mergeNodes = Flags.Bool("merge-node-identities", "Merge the new node identities with the existing node identities");
-        _upgradeLegacy = Flags.Bool(
-            "upgrade-legacy",
-            "Replace a legacy token's rules with the specified policies. The Secret ID is unchanged. "
-                + "Make sure that the policies grant the permissions that the token's users need.");
+        _description = Flags.String("description", "Replaces the note on who uses the token.");
+        _mergePolicies = Flags.Bool("merge-policies", "Keeps the token's present policies.");
+        _mergeRoles = Flags.Bool("merge-roles", "Keeps the token's present roles.");
+        _mergeServices = Flags.Bool("merge-service-identities", "Keeps the token's present service identities.");
+        _mergeNodes = Flags.Bool("merge-node-identities", "Keeps the token's present node identities.");
+        _upgradeLegacy = Flags.Bool("upgrade-legacy",
+            "Deletes the rules embedded in a legacy token. Link equivalent policies in the same command, or its clients lose those "
+            + "permissions.");
         _links = new AclLinkFlags(Flags, Kind);
         _appended = new AclLinkFlags(Flags, Kind, "append-");
         _templated = TemplatedPolicyFlags.ForUpdate(Flags);
         AddOutputFlags();
     }
 
-    public override string Synopsis => "Update an ACL token";
+    public override string Synopsis => "Changes a token's links or description";
 
     protected override string Usage => """
         Usage: consul-fast acl token update [options]
 
-          Updates a token and prints it. The specified policies, roles and identities
-          replace the existing ones, unless the -merge-* or -append-* flags are used.
-          Changing only the description or the templated policies keeps all of them.
+          Changes a token, and prints the result. Its secret stays the same.
+
+          The flags replace all four kinds of links: policies, roles, service identities
+          and node identities. A kind keeps its present links only with its own -merge
+          or -append flag. An update of just the description or the templated policies
+          keeps all four.
+
           Templated policies change only by their own flags; an empty
           -replace-templated-policy removes them.
 
-              $ consul-fast acl token update -id abcd -description "replica"
-              $ consul-fast acl token update -id abcd -append-policy-name "replication"
+              $ consul-fast acl token update -id 7c1e -description "shop, staging"
+              $ consul-fast acl token update -id 7c1e -merge-roles \
+                  -append-policy-name read-nodes
         """;
 
     protected override Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -13,13 +13,13 @@ internal sealed class EventCommand : ClientCommand
     public EventCommand()
         : base(ClientFlagSets.Client)
     {
-        _name = Flags.String("name", "Name of the event.");
+        _name = Flags.String("name", "The name by which watches select the event. Required.");
         _filters = new EventFilters(Flags);
     }
 
     public override string Name => "event";
 
-    public override string Synopsis => "Fire a new event";
+    public override string Synopsis => "Broadcasts a user event to the agents";
 
     protected override string Usage => """
         Usage: consul-fast event [options] [payload]

@@ -7,11 +7,11 @@ namespace Consul.Fast.Daemon.Cli;
 /// <summary>The flags that filter which nodes receive an event.</summary>
 internal sealed class EventFilters(FlagSet flags)
 {
-    private readonly Flag<string> _node = flags.String("node", "Regular expression to filter on node names.");
+    private readonly Flag<string> _node = flags.String("node", "Reaches only nodes whose name matches this regular expression.");
     private readonly Flag<string> _service =
-        flags.String("service", "Regular expression to filter on service IDs.");
+        flags.String("service", "Reaches only nodes with a service ID that matches this regular expression.");
     private readonly Flag<string> _tag =
-        flags.String("tag", "Regular expression to filter on service tags. Requires -service.");
+        flags.String("tag", "Also requires a tag of that service to match this regular expression. Needs -service.");
 
     /// <summary>Validates the filters. Returns an error message, or null if they are valid.</summary>
     public string? Validate()

@@ -12,13 +12,13 @@ internal sealed class ForceLeaveCommand : ClientCommand
     public ForceLeaveCommand()
         : base(ClientFlagSets.Client)
     {
-        _prune = Flags.Bool("prune", "Remove agent completely from list of members.");
+        _prune = Flags.Bool("prune", "Also forgets the member, instead of listing it as left.");
         _wan = Flags.Bool("wan", "Target a server in the WAN pool. Specify the name as NODE.DATACENTER.");
     }
 
     public override string Name => "force-leave";
 
-    public override string Synopsis => "Forces a member of the cluster to enter the \"left\" state";
+    public override string Synopsis => "Marks a failed member as having left";
 
     protected override string Usage => """
         Usage: consul-fast force-leave [options] name

@@ -9,12 +9,13 @@ internal sealed class InfoCommand() : ClientCommand(ClientFlagSets.Client)
 {
     public override string Name => "info";
 
-    public override string Synopsis => "Provides debugging information for operators.";
+    public override string Synopsis => "Prints an agent's internal statistics";
 
     protected override string Usage => """
         Usage: consul-fast info [options]
 
-          Provides debugging information for operators.
+          Prints counters and states of the agent's checks, gossip and runtime, and on a
+          server those of Raft.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -10,17 +10,18 @@ internal sealed class JoinCommand : ClientCommand
 
     public JoinCommand()
         : base(ClientFlagSets.Client) =>
-        _wan = Flags.Bool("wan", "Joins a server to another server in the WAN pool.");
+        _wan = Flags.Bool("wan", "Joins the WAN gossip pool, which federates datacenters. The agent and the addresses must be servers.");
 
     public override string Name => "join";
 
-    public override string Synopsis => "Tell Consul agent to join cluster";
+    public override string Synopsis => "Connects a running agent to a cluster";
 
     protected override string Usage => """
         Usage: consul-fast join [options] address ...
 
-          Tells a running Consul agent to join a cluster by contacting at least one
-          existing member.
+          Makes the agent contact each address, given as HOST or HOST:PORT of a member's
+          gossip listener. The agent learns the other members from there, so the command
+          succeeds if any address works. To join at every start, set retry_join.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

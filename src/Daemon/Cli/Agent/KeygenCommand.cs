@@ -9,13 +9,13 @@ internal sealed class KeygenCommand : FlagCommand
 
     public override string Name => "keygen";
 
-    public override string Synopsis => "Generates a new encryption key";
+    public override string Synopsis => "Prints a random key for gossip encryption";
 
     protected override string Usage => """
         Usage: consul-fast keygen
 
-          Generates a new 32-byte encryption key that can be used to configure the
-          agent to encrypt traffic. The output is in the form that the agent expects.
+          Prints 32 random bytes in Base64, for the "encrypt" setting or for "keyring
+          -install". It needs no agent.
         """;
 
     protected override Task<int> ExecuteAsync(string[] arguments, CommandContext context)

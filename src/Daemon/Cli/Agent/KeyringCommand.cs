@@ -37,7 +37,7 @@ internal sealed class KeyringCommand : ClientCommand
 
     public override string Name => "keyring";
 
-    public override string Synopsis => "Manages gossip layer encryption keys";
+    public override string Synopsis => "Lists and rotates the keys that encrypt gossip";
 
     protected override string Usage => """
         Usage: consul-fast keyring [options]

@@ -7,12 +7,14 @@ internal sealed class LeaveCommand() : ClientCommand(ClientFlagSets.Client)
 {
     public override string Name => "leave";
 
-    public override string Synopsis => "Gracefully leaves the Consul cluster and shuts down";
+    public override string Synopsis => "Takes an agent out of its cluster and stops it";
 
     protected override string Usage => """
         Usage: consul-fast leave [options]
 
-          Causes the agent to gracefully leave the Consul cluster and shutdown.
+          Makes the agent announce its departure and exit. The other members then list
+          it as left instead of failed, and its services disappear from the catalog. A
+          server also gives up its Raft membership.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -22,22 +22,24 @@ internal sealed class MaintCommand : ClientCommand
     public MaintCommand()
         : base(ClientFlagSets.Client)
     {
-        _disable = Flags.Bool("disable", "Disable maintenance mode.");
-        _enable = Flags.Bool("enable", "Enable maintenance mode.");
-        _reason = Flags.String("reason", "Text describing the maintenance reason.");
-        _service = Flags.String("service", "Control maintenance mode for a specific service ID.");
+        _disable = Flags.Bool("disable", "Ends the maintenance.");
+        _enable = Flags.Bool("enable", "Starts the maintenance.");
+        _reason = Flags.String("reason", "A note for other operators, which -enable stores in the check.");
+        _service = Flags.String("service", "The ID of the instance to change, instead of the whole node.");
     }
 
     public override string Name => "maint";
 
-    public override string Synopsis => "Controls node or service maintenance mode";
+    public override string Synopsis => "Takes a node or an instance out of service, or back in";
 
     protected override string Usage => """
         Usage: consul-fast maint [options]
 
-          Places a node or service into maintenance mode. During maintenance mode, the
-          node or service is excluded from all queries through the DNS or API
-          interfaces. Without flags, lists everything that is in maintenance mode.
+          Maintenance adds a critical check to the agent's node, or to one of its
+          service instances. DNS and queries for passing instances then omit the
+          affected instances. The check outlasts restarts, until you pass -disable.
+
+          Without -enable or -disable, it lists what is in maintenance on the agent.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -21,21 +21,23 @@ internal sealed class MembersCommand : ClientCommand
         : base(ClientFlagSets.Client)
     {
         _detailed = Flags.Bool("detailed", "Shows all tags of each member. The tag consul_fast holds the version of Consul.Fast.");
-        _filter = Flags.String("filter", "Filter members by this expression, such as 'Tags.role == consul'.");
+        _filter = Flags.String("filter", "Keeps only members that satisfy this expression, such as 'Tags.role == consul'.");
         _segment = Flags.String("segment", "Filter members by segment. Segments are a Consul Enterprise feature.", AllSegments);
-        _status = Flags.String("status", "If provided, output is filtered to only nodes matching the regular expression for status.", ".*");
+        _status = Flags.String("status", "Keeps only members whose status matches this regular expression, such as 'failed|left'.", ".*");
         _versions = Flags.Bool("versions", "Adds each member's product and its version. Build is only the Consul version of its API.");
-        _wan = Flags.Bool("wan", "If the agent is in server mode, this can be used to return the other peers in the WAN pool.");
+        _wan = Flags.Bool("wan", "Lists the servers of all federated datacenters. The agent must be a server.");
     }
 
     public override string Name => "members";
 
-    public override string Synopsis => "Lists the members of a Consul cluster";
+    public override string Synopsis => "Lists the agents in the gossip pool";
 
     protected override string Usage => """
         Usage: consul-fast members [options]
 
-          Outputs the members of a running Consul agent.
+          Lists the agents that this agent knows through gossip, with their addresses
+          and statuses. It omits nodes that the token may not read, and exits with 2 if
+          no member remains.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

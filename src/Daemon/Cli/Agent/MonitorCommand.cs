@@ -19,7 +19,7 @@ internal sealed class MonitorCommand : ClientCommand
 
     public override string Name => "monitor";
 
-    public override string Synopsis => "Stream logs from a Consul agent";
+    public override string Synopsis => "Follows a running agent's log";
 
     protected override string Usage => """
         Usage: consul-fast monitor [options]

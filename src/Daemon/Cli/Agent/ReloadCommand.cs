@@ -7,13 +7,14 @@ internal sealed class ReloadCommand() : ClientCommand(ClientFlagSets.Client)
 {
     public override string Name => "reload";
 
-    public override string Synopsis => "Triggers the agent to reload configuration files";
+    public override string Synopsis => "Applies changed configuration files to a running agent";
 
     protected override string Usage => """
         Usage: consul-fast reload [options]
 
-          Causes the agent to reload configurations. This can be used instead of sending
-          the SIGHUP signal to the agent.
+          Makes the agent read its configuration again, as SIGHUP does, and reports an
+          error if it is invalid. The agent logs each changed setting that takes effect
+          only after a restart.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

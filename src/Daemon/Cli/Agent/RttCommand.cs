@@ -8,7 +8,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cli;
 
-/// <summary><c>consul rtt</c>: estimates the round trip time between two nodes.</summary>
+/// <summary><c>consul rtt</c>: prints the distance between two network coordinates.</summary>
 internal sealed class RttCommand : ClientCommand
 {
     private const string LookupFailed = "Unable to look up agent info: ";
@@ -17,16 +17,16 @@ internal sealed class RttCommand : ClientCommand
     private readonly Flag<bool> _wan;
 
     public RttCommand()
-        : base(ClientFlagSets.Client) => _wan = Flags.Bool("wan", "Use WAN coordinates instead of LAN coordinates.");
+        : base(ClientFlagSets.Client) => _wan = Flags.Bool("wan", "Compares two servers in the WAN pool.");
 
     public override string Name => "rtt";
 
-    public override string Synopsis => "Estimates network round trip time between nodes";
+    public override string Synopsis => "Estimates the latency between two nodes";
 
     protected override string Usage => """
         Usage: consul-fast rtt [options] node1 [node2]
 
-          Estimates the round trip time between two nodes from their network
+          Computes the round trip time of a pair of nodes from their network
           coordinates. The second node defaults to the agent's node. Use the node names
           shown by "consul-fast members".
 

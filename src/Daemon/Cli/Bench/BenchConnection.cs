@@ -97,7 +97,7 @@ internal sealed class BenchConnection(Stream stream) : IDisposable
     }
 }
 
-/// <param name="Index">The value of the <c>X-Consul-Index</c> header, or 0 if it is absent.</param>
+/// <param name="Index">The response's <c>X-Consul-Index</c> header, or 0 if it is absent.</param>
 /// <param name="Closes">Whether the server closes the connection after this response.</param>
 internal readonly record struct BenchResponse(int Status, ulong Index, bool Closes)
 {

@@ -9,13 +9,14 @@ internal sealed class CatalogDatacentersCommand() : ClientCommand(ClientFlagSets
 {
     public override string Name => "catalog datacenters";
 
-    public override string Synopsis => "Lists all known datacenters for this agent";
+    public override string Synopsis => "Prints the names of the federated datacenters";
 
     protected override string Usage => """
         Usage: consul-fast catalog datacenters [options]
 
-          Retrieves the list of all known datacenters, sorted in ascending order based
-          on the estimated median round trip time to the servers in them.
+          Prints one name per line, nearest first: the agent's datacenter, and those
+          that its servers know through WAN federation. Cluster peers are in "peering
+          list" instead.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -16,22 +16,24 @@ internal sealed class CatalogNodesCommand : ClientCommand
     public CatalogNodesCommand()
         : base(ClientFlagSets.Server)
     {
-        _detailed = Flags.Bool("detailed", "Output detailed information about the nodes including their addresses and metadata.");
-        _filter = Flags.String("filter", "Filter `expression` to use with the request.");
-        _near = Flags.String("near", "Node `name` to sort the node list by distance to. Use _agent for the agent's own node.");
-        _nodeMeta = Flags.Map("node-meta", "Metadata to filter nodes with the given `key=value` pairs. May be repeated.");
-        _service = Flags.String("service", "Service `id or name` to filter nodes. Only nodes which are providing it are returned.");
+        _detailed = Flags.Bool("detailed", "Prints whole IDs, and adds columns for tagged addresses and metadata.");
+        _filter = Flags.String("filter", "Keeps only the rows that satisfy this filter `expression`.");
+        _near = Flags.String("near",
+            "Puts the nodes closest to the node of this `name` first, by network coordinates. _agent means the agent's own node.");
+        _nodeMeta = Flags.Map("node-meta", "Keeps only nodes with this `key=value` in their metadata. Repeat it to require several pairs.");
+        _service = Flags.String("service", "Prints the node of each instance of the service with this `id or name`.");
     }
 
     public override string Name => "catalog nodes";
 
-    public override string Synopsis => "Lists all nodes in the given datacenter";
+    public override string Synopsis => "Prints a table of the catalog's nodes";
 
     protected override string Usage => """
         Usage: consul-fast catalog nodes [options]
 
-          Retrieves the list of nodes registered in a given datacenter. By default, the
-          datacenter of the local agent is queried.
+          Prints the name, ID, address and datacenter of each node that the token may
+          read, whatever its health. Unlike "members", it reads the servers' catalog,
+          which also has nodes without an agent.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -17,20 +17,21 @@ internal sealed class CatalogServicesCommand : ClientCommand
     public CatalogServicesCommand()
         : base(ClientFlagSets.Server | ClientFlagSets.Namespace)
     {
-        _node = Flags.String("node", "Node `id or name` for which to list services.");
-        _nodeMeta = Flags.Map("node-meta", "Metadata to filter nodes with the given `key=value` pairs. May be repeated.");
-        _tags = Flags.Bool("tags", "Display each service's tags as a comma-separated list beside each service entry.");
+        _node = Flags.String("node", "Keeps only services with an instance on the node with this `id or name`.");
+        _nodeMeta = Flags.Map("node-meta",
+            "Keeps only services on nodes with this `key=value` in their metadata. Repeat it to require several pairs.");
+        _tags = Flags.Bool("tags", "Adds a column with the tags of all instances.");
     }
 
     public override string Name => "catalog services";
 
-    public override string Synopsis => "Lists all registered services in a datacenter";
+    public override string Synopsis => "Prints the names of the catalog's services";
 
     protected override string Usage => """
         Usage: consul-fast catalog services [options]
 
-          Retrieves the list of services registered in a given datacenter. By default,
-          the datacenter of the local agent is queried.
+          Prints the sorted names of the services that the token may read, one per line,
+          whatever their health.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -29,7 +29,7 @@ internal abstract class CertificateCommand : FlagCommand
     protected abstract void Make(string[] arguments, CommandContext context);
 
     protected Flag<string> CaFlag() => Flags.String(
-        "ca", $"Path to the CA certificate. {DomainMark} is replaced with the domain.", $"{DomainMark}-agent-ca.pem");
+        "ca", $"The file with the signing CA's certificate. {DomainMark} is replaced with the domain.", $"{DomainMark}-agent-ca.pem");
 
     protected Flag<string> CaKeyFlag() => Flags.String(
         "key", $"Path to the CA private key. {DomainMark} is replaced with the domain.", $"{DomainMark}-agent-ca-key.pem");

@@ -44,7 +44,7 @@ internal sealed class TlsCertCreateCommand : CertificateCommand
 
     public override string Name => "tls cert create";
 
-    public override string Synopsis => "Create a new certificate";
+    public override string Synopsis => "Issues a certificate for an agent or the CLI";
 
     protected override string Usage => """
         Usage: consul-fast tls cert create [options]

@@ -32,19 +32,19 @@ internal sealed class ClientFlags
 
     public ClientFlags(FlagSet flags, ClientFlagSets sets)
     {
-        _address = Shared("http-addr", "The `address` and port of the Consul HTTP agent, an IP address or host name with a port. "
+        _address = Shared("http-addr", "The `address` of the agent's API, as HOST:PORT. "
             + "Overrides CONSUL_HTTP_ADDR. The default is http://127.0.0.1:8500. Use https:// for TLS and unix:// for a Unix socket.");
-        _token = Shared("token", "ACL token to use in the request. Overrides CONSUL_HTTP_TOKEN and CONSUL_HTTP_TOKEN_FILE.");
-        _tokenFile = Shared("token-file", "File containing the ACL token to use in the request. Overrides CONSUL_HTTP_TOKEN_FILE.");
-        _caFile = Shared("ca-file", "Path to a CA file to use for TLS when communicating with Consul. Overrides CONSUL_CACERT.");
-        _caPath = Shared("ca-path", "Path to a directory of CA certificates to use for TLS. Overrides CONSUL_CAPATH.");
-        _clientCert = Shared("client-cert", "Path to a client certificate to use for TLS. Overrides CONSUL_CLIENT_CERT.");
+        _token = Shared("token", "The secret ID of your ACL token. Overrides CONSUL_HTTP_TOKEN and CONSUL_HTTP_TOKEN_FILE.");
+        _tokenFile = Shared("token-file", "Reads the secret ID from this file. Overrides CONSUL_HTTP_TOKEN_FILE.");
+        _caFile = Shared("ca-file", "Verifies the agent against the CAs in this PEM file. Overrides CONSUL_CACERT.");
+        _caPath = Shared("ca-path", "Verifies the agent against the CAs in this directory. Overrides CONSUL_CAPATH.");
+        _clientCert = Shared("client-cert", "Presents the certificate in this PEM file to the agent. Overrides CONSUL_CLIENT_CERT.");
         _clientKey = Shared("client-key", "Path to the client certificate's private key. Overrides CONSUL_CLIENT_KEY.");
         _tlsServerName = Shared("tls-server-name", "Server name for SNI and certificate verification. Overrides CONSUL_TLS_SERVER_NAME.");
         if (sets.HasFlag(ClientFlagSets.Server))
         {
-            _datacenter = Shared("datacenter", "Name of the datacenter to query. Defaults to the agent's datacenter.");
-            _stale = flags.Bool("stale", "Permit any server, not only the leader, to respond to this request.", shared: true);
+            _datacenter = Shared("datacenter", "Sends the request to this datacenter instead of the agent's.");
+            _stale = flags.Bool("stale", "Lets any server respond, even without a leader. The result may be outdated.", shared: true);
         }
 
         if (sets.HasFlag(ClientFlagSets.Namespace))

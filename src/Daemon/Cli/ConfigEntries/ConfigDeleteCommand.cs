@@ -23,7 +23,7 @@ internal sealed class ConfigDeleteCommand : ConfigEntryCommand
 
     public override string Name => "config delete";
 
-    public override string Synopsis => "Delete a centralized config entry";
+    public override string Synopsis => "Removes one config entry";
 
     protected override string Usage => """
         Usage: consul-fast config delete [options] -kind KIND -name NAME
@@ -32,7 +32,7 @@ internal sealed class ConfigDeleteCommand : ConfigEntryCommand
           Deletes a configuration entry. Without -cas, succeeds even if the entry does
           not exist.
 
-              $ consul-fast config delete -kind service-defaults -name web
+              $ consul-fast config delete -kind service-router -name shop
         """;
 
     protected override async Task<string?> PrepareAsync(CommandContext context)

@@ -17,8 +17,8 @@ internal abstract class ConfigEntryCommand : ClientCommand
     protected ConfigEntryCommand(string verb, bool needsName = true)
         : base(ClientFlagSets.Client | ClientFlagSets.Server | ClientFlagSets.Namespace)
     {
-        _kind = Flags.String("kind", $"The kind of configuration to {verb}.");
-        if (needsName) _name = Flags.String("name", $"The name of configuration to {verb}.");
+        _kind = Flags.String("kind", $"Selects what to {verb} by its Kind, such as service-defaults.");
+        if (needsName) _name = Flags.String("name", $"Selects what to {verb} by its Name.");
     }
 
     protected override string ConnectPrefix => "Error connect to Consul agent: ";

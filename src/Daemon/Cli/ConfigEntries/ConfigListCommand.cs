@@ -18,7 +18,7 @@ internal sealed class ConfigListCommand : ConfigEntryCommand
 
     public override string Name => "config list";
 
-    public override string Synopsis => "List centralized config entries of a given kind";
+    public override string Synopsis => "Prints the names of one kind's config entries";
 
     protected override string Usage => """
         Usage: consul-fast config list [options] -kind KIND

@@ -11,14 +11,14 @@ internal sealed class ConfigReadCommand() : ConfigEntryCommand("read")
 
     public override string Name => "config read";
 
-    public override string Synopsis => "Read a centralized config entry";
+    public override string Synopsis => "Prints one config entry as JSON";
 
     protected override string Usage => """
         Usage: consul-fast config read [options] -kind KIND -name NAME
 
           Prints a configuration entry as JSON that "consul-fast config write" accepts.
 
-              $ consul-fast config read -kind proxy-defaults -name global
+              $ consul-fast config read -kind service-router -name shop
         """;
 
     protected override async Task<int> CallAsync(ConsulClient client, CommandContext context)

@@ -22,7 +22,7 @@ internal sealed class ConfigWriteCommand : ClientCommand
 
     public override string Name => "config write";
 
-    public override string Synopsis => "Create or update a centralized config entry";
+    public override string Synopsis => "Stores a config entry from a file";
 
     protected override string Usage => """
         Usage: consul-fast config write [options] FILE

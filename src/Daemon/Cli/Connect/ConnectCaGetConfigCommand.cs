@@ -7,7 +7,7 @@ internal sealed class ConnectCaGetConfigCommand() : ClientCommand(ClientFlagSets
 {
     public override string Name => "connect ca get-config";
 
-    public override string Synopsis => "Display the current Connect Certificate Authority (CA) configuration";
+    public override string Synopsis => "Prints the mesh CA's settings";
 
     protected override string Usage => """
         Usage: consul-fast connect ca get-config [options]

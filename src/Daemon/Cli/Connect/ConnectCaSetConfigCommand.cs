@@ -23,7 +23,7 @@ internal sealed class ConnectCaSetConfigCommand : ClientCommand
 
     public override string Name => "connect ca set-config";
 
-    public override string Synopsis => "Modify the current Connect CA configuration";
+    public override string Synopsis => "Replaces the mesh CA's settings";
 
     protected override string Usage => """
         Usage: consul-fast connect ca set-config [options]

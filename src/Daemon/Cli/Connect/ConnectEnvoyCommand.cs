@@ -46,7 +46,7 @@ internal sealed class ConnectEnvoyCommand : ClientCommand
         _sidecarFor = Flags.String(
             "sidecar-for", "ID of the local service to proxy. It must have exactly one registered proxy. Overrides CONNECT_SIDECAR_FOR.");
         _bootstrap = Flags.Bool("bootstrap", "Print the bootstrap, which contains the ACL token, instead of running Envoy.");
-        _binary = Flags.String("envoy-binary", "Path to the Envoy binary. By default, PATH is searched for envoy.");
+        _binary = Flags.String("envoy-binary", "The Envoy executable to run. By default, PATH is searched for envoy.");
         _version = Flags.String("envoy-version", "Envoy's version. By default, the binary is asked, and -bootstrap prints a configuration "
             + "that suits every version.");
         _adminBind = Flags.String(
@@ -66,7 +66,7 @@ internal sealed class ConnectEnvoyCommand : ClientCommand
 
     public override string Name => "connect envoy";
 
-    public override string Synopsis => "Runs or Configures Envoy as a Connect proxy";
+    public override string Synopsis => "Starts Envoy as a sidecar or gateway";
 
     protected override string Usage => """
         Usage: consul-fast connect envoy [options] [-- envoy options]

@@ -26,16 +26,16 @@ internal sealed class ConnectExposeCommand : ClientCommand
     public ConnectExposeCommand()
         : base(ClientFlagSets.Server)
     {
-        _gateway = Flags.String("ingress-gateway", "The name of the ingress gateway. Required.");
+        _gateway = Flags.String("ingress-gateway", "The gateway that receives the traffic. Required.");
         _service = Flags.String("service", "The name of the service to expose. Required.");
         _port = Flags.Int("port", "The port of the gateway's listener. Required.");
         _protocol = Flags.String("protocol", "The protocol of the listener and the service.", "tcp");
-        _hosts = Flags.Strings("host", "A host name to route to the service. May be specified multiple times.");
+        _hosts = Flags.Strings("host", "A host name to route to the service. Repeat it for several.");
     }
 
     public override string Name => "connect expose";
 
-    public override string Synopsis => "Expose a Connect-enabled service through an Ingress gateway";
+    public override string Synopsis => "Routes an ingress gateway's port to a service";
 
     protected override string Usage => """
         Usage: consul-fast connect expose [options]

@@ -39,12 +39,12 @@ internal sealed class ConnectProxyCommand : ClientCommand
         _register = Flags.Bool("register", "Register the proxy with the agent while it runs. Requires -service and -listen.");
         _registerId = Flags.String("register-id", "Suffix of the registered ID, to distinguish multiple proxies for a service.");
         _logLevel = Flags.String("log-level", "Minimum log level: TRACE, DEBUG, INFO, WARN or ERR.", "INFO");
-        _logJson = Flags.Bool("log-json", "Output logs in JSON format.");
+        _logJson = Flags.Bool("log-json", "Writes each log line as a JSON object.");
     }
 
     public override string Name => "connect proxy";
 
-    public override string Synopsis => "Runs a Consul Connect proxy";
+    public override string Synopsis => "Starts the built-in mesh proxy";
 
     protected override string Usage => """
         Usage: consul-fast connect proxy [options]

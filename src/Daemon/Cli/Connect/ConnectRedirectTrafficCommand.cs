@@ -45,7 +45,7 @@ internal sealed class ConnectRedirectTrafficCommand : ClientCommand
 
     public override string Name => "connect redirect-traffic";
 
-    public override string Synopsis => "Applies iptables rules for traffic redirection";
+    public override string Synopsis => "Diverts TCP connections to a transparent proxy";
 
     protected override string Usage => """
         Usage: consul-fast connect redirect-traffic [options]
@@ -54,7 +54,7 @@ internal sealed class ConnectRedirectTrafficCommand : ClientCommand
           namespace to its transparent proxy. Requires Linux, iptables and root.
           Running the command again replaces the rules.
 
-              $ consul-fast connect redirect-traffic -proxy-uid 1234 -proxy-id web-proxy
+              $ consul-fast connect redirect-traffic -proxy-id web-proxy -proxy-uid 990
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -20,7 +20,7 @@ internal sealed class AnswerDiffCommand : ClientCommand
         _otherToken = Flags.String("other-token", "ACL token for the second cluster, if it differs from the first cluster's.");
         _indexes = Flags.Bool("indexes", "Also compare Raft indexes. They match only between servers of the same cluster.");
         _outputs = Flags.Bool("outputs", "Also compare health check output, which changes over time.");
-        _without = Flags.Strings("without-node", "Name of a node to ignore in both clusters. Can be specified multiple times.");
+        _without = Flags.Strings("without-node", "Name of a node to ignore in both clusters. Repeat it for several.");
     }
 
     public override string Name => "debug answer-diff";

@@ -32,7 +32,7 @@ internal sealed class DebugCommand : ClientCommand
 
     public override string Name => "debug";
 
-    public override string Synopsis => "Records a debugging archive for operators";
+    public override string Synopsis => "Collects an agent's logs, metrics and profiles";
 
     protected override string ConnectPrefix => Mark + base.ConnectPrefix;
 

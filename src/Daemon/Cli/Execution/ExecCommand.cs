@@ -22,7 +22,7 @@ internal sealed class ExecCommand : ClientCommand
         _filters = new EventFilters(Flags);
         _prefix = Flags.String("prefix", "Prefix in the key-value store for the command and its results.", "_rexec");
         _shell = Flags.Bool("shell", "Run the command in a shell: the agent's $SHELL, or /bin/sh if unset.", true);
-        _verbose = Flags.Bool("verbose", "Enable verbose output.");
+        _verbose = Flags.Bool("verbose", "Also reports each step of the execution.");
         _wait = Flags.Duration("wait", "How long to wait without any response before ending the execution.", 2 * GoDuration.Second);
         _waitReplication = Flags.Duration("wait-repl", "How long to wait for the command to replicate before notifying agents, "
             + "so that they can read it from any server.", 200 * GoDuration.Millisecond);
@@ -30,7 +30,7 @@ internal sealed class ExecCommand : ClientCommand
 
     public override string Name => "exec";
 
-    public override string Synopsis => "Executes a command on Consul nodes";
+    public override string Synopsis => "Runs a command on many nodes and collects the output";
 
     protected override int FreeArguments => int.MaxValue;
 

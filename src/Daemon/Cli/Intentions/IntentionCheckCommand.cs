@@ -8,15 +8,16 @@ internal sealed class IntentionCheckCommand() : IntentionCommand("check")
     /// <summary>The exit code for an error, distinct from both allowed and denied.</summary>
     private const int ErrorExitCode = 2;
 
-    public override string Synopsis => "Check whether a connection between two services is allowed.";
+    public override string Synopsis => "Reports whether one service may call another";
 
     protected override string Usage => """
         Usage: consul-fast intention check [options] SRC DST
 
-          Check whether a connection between SRC and DST would be allowed by
-          Connect given the current Consul configuration.
+          Evaluates the intentions and the default policy for a call from SRC to DST,
+          without connecting to either. Prints "Allowed" and exits with 0, or prints
+          "Denied" and exits with 1. After an error, the exit code is 2.
 
-              $ consul-fast intention check web db
+              $ consul-fast intention check shop orders
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -23,32 +23,29 @@ internal sealed class IntentionCreateCommand : IntentionCommand
     public IntentionCreateCommand()
         : base("create")
     {
-        _allow = Flags.Bool("allow", "Create an intention that allows when matched.");
-        _deny = Flags.Bool("deny", "Create an intention that denies when matched.");
-        _file = Flags.Bool("file", "Read intention data from one or more files.");
-        _replace = Flags.Bool("replace", "Replace matching intentions.");
-        _meta = Flags.Map("meta", "Metadata to set on the intention, formatted as key=value. May be specified multiple times.");
+        _allow = Flags.Bool("allow", "Lets SRC call DST, which is the default.");
+        _deny = Flags.Bool("deny", "Forbids SRC to call DST.");
+        _file = Flags.Bool("file",
+            "Treats each argument as a JSON file with one intention, or - as standard input. They are written in order, up to the "
+            + "first error.");
+        _replace = Flags.Bool("replace",
+            "Overwrites an intention between the same two services, including its description and metadata, instead of failing.");
+        _meta = Flags.Map("meta", "Stores this key=value with the intention. Repeat it for several pairs.");
     }
 
-    public override string Synopsis => "Create intentions for service connections.";
+    public override string Synopsis => "Allows or denies calls from one service to another";
 
     protected override string Usage => """
         Usage: consul-fast intention create [options] SRC DST
         Usage: consul-fast intention create [options] -file FILE...
 
-          Create one or more intentions. The data can be specified as a single
-          source and destination pair or via a set of files when the "-file" flag
-          is specified. A file named "-" is standard input.
+          Lets the service SRC call DST, or forbids that with -deny. Either name can be
+          '*' for all services. Intentions with HTTP permissions, a JWT requirement or a
+          peer's service need "config write" instead.
 
-              $ consul-fast intention create web db
-              $ consul-fast intention create -file one.json two.json
-
-          An "allow" intention is created by default. To create a "deny" intention,
-          the "-deny" flag should be specified.
-
-          If a conflicting intention is found, creation will fail. To replace any
-          conflicting intentions, specify the "-replace" flag. Metadata and any other
-          fields of the previous intention will not be preserved.
+              $ consul-fast intention create shop orders
+              $ consul-fast intention create -deny '*' orders
+              $ consul-fast intention create -replace -file shop-orders.json
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -5,16 +5,16 @@ namespace Consul.Fast.Daemon.Cli.Intentions;
 /// <summary><c>consul intention delete</c>: deletes an intention by source and destination, or by legacy ID.</summary>
 internal sealed class IntentionDeleteCommand() : IntentionCommand("delete")
 {
-    public override string Synopsis => "Delete an intention.";
+    public override string Synopsis => "Removes one intention";
 
     protected override string Usage => """
         Usage: consul-fast intention delete [options] SRC DST
         Usage: consul-fast intention delete [options] ID
 
-          Delete an intention. This cannot be reversed. The intention can be looked
-          up via an exact source/destination match or via the unique intention ID.
+          Permanently removes the intention with exactly these two names, or with this
+          ID. A wildcard intention or the default policy then decides about those calls.
 
-              $ consul-fast intention delete web db
+              $ consul-fast intention delete shop orders
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -13,16 +13,17 @@ internal sealed class IntentionGetCommand() : IntentionCommand("get")
 {
     private const int NotFound = 404;
 
-    public override string Synopsis => "Show information about an intention.";
+    public override string Synopsis => "Prints one intention";
 
     protected override string Usage => """
         Usage: consul-fast intention get [options] SRC DST
         Usage: consul-fast intention get [options] ID
 
-          Read and show the details about an intention. The intention can be looked
-          up via an exact source/destination match or via the unique intention ID.
+          Prints the intention with exactly these two names, or with this ID: its action
+          or HTTP permissions, description, metadata and creation time. To take
+          wildcards into account, use "intention check".
 
-              $ consul-fast intention get web db
+              $ consul-fast intention get shop orders
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

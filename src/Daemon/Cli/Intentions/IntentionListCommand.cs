@@ -6,12 +6,12 @@ namespace Consul.Fast.Daemon.Cli.Intentions;
 /// <summary><c>consul intention list</c></summary>
 internal sealed class IntentionListCommand() : IntentionCommand("list")
 {
-    public override string Synopsis => "List intentions.";
+    public override string Synopsis => "Prints a table of the intentions";
 
     protected override string Usage => """
         Usage: consul-fast intention list
 
-          List all intentions.
+          Prints the intentions that the token may read, highest precedence first.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -12,21 +12,20 @@ internal sealed class IntentionMatchCommand : IntentionCommand
     public IntentionMatchCommand()
         : base("match")
     {
-        _source = Flags.Bool("source", "Match intentions with the given source.");
-        _destination = Flags.Bool("destination", "Match intentions with the given destination.");
+        _source = Flags.Bool("source", "Lists the intentions for calls from the service.");
+        _destination = Flags.Bool("destination", "Lists the intentions for calls to the service, which is the default.");
     }
 
-    public override string Synopsis => "Show intentions that match a source or destination.";
+    public override string Synopsis => "Lists the intentions that apply to a service";
 
     protected override string Usage => """
         Usage: consul-fast intention match [options] SRC|DST
 
-          Show the list of intentions that would be enforced for a given source
-          or destination. The intentions are listed in the order they would be
-          evaluated.
+          Lists the intentions for calls to a service, or from it, including those with
+          a wildcard. An earlier line takes precedence over a later one.
 
-              $ consul-fast intention match db
-              $ consul-fast intention match -source web
+              $ consul-fast intention match orders
+              $ consul-fast intention match -source shop
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -12,20 +12,21 @@ internal sealed class KvDeleteCommand : KvCommand
 
     public KvDeleteCommand()
     {
-        _cas = Flags.Bool("cas", "Perform a Check-And-Set operation. The -modify-index flag is then required.");
-        _modifyIndex = Flags.UInt("modify-index", "Unsigned integer representing the ModifyIndex of the key, for -cas.");
-        _recurse = Flags.Bool("recurse", "Recursively delete all keys with the path.");
+        _cas = Flags.Bool("cas", "Deletes the key only if it is unchanged since -modify-index.");
+        _modifyIndex = Flags.UInt("modify-index", "The ModifyIndex that -cas expects, as \"kv get -detailed\" prints it.");
+        _recurse = Flags.Bool("recurse", "Deletes every key that starts with the argument.");
     }
 
     public override string Name => "kv delete";
 
-    public override string Synopsis => "Removes data from the KV store";
+    public override string Synopsis => "Deletes a key, or all keys with a prefix";
 
     protected override string Usage => """
         Usage: consul-fast kv delete [options] KEY_OR_PREFIX
 
-          Removes the value from Consul's key-value store at the given path. If no key
-          exists at the path, no action is taken.
+          Deletes one key, and also succeeds if it is already absent. With -recurse, the
+          argument is a prefix: "app" covers "app/port" and "apple", and an empty prefix
+          covers every key.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -9,14 +9,14 @@ internal sealed class KvExportCommand : KvCommand
 {
     public override string Name => "kv export";
 
-    public override string Synopsis => "Exports a tree from the KV store as JSON";
+    public override string Synopsis => "Prints keys as JSON for kv import";
 
     protected override string Usage => """
         Usage: consul-fast kv export [KEY_OR_PREFIX]
 
-          Retrieves key-value pairs for the given prefix from Consul's key-value store,
-          and writes a JSON representation to standard output. This can be used with
-          the command "consul-fast kv import" to move entire trees between clusters.
+          Prints a JSON array with the name, flags and Base64 value of every key that
+          starts with the argument, or of all keys. It omits locks, TTLs, history, and
+          keys that the token may not read. "kv import" reads this format.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

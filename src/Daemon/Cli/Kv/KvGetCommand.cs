@@ -19,24 +19,24 @@ internal sealed class KvGetCommand : KvCommand
     public KvGetCommand()
     {
         _at = Flags.String("at", $"Read an earlier state, which a history rule must cover: {HistoryPosition.Forms}.");
-        _base64 = Flags.Bool("base64", "Base64 encode the value.");
-        _detailed = Flags.Bool("detailed", "Provide additional metadata about the key in addition to the value.");
-        _keys = Flags.Bool("keys", "List keys which start with the given prefix, but not their values.");
-        _recurse = Flags.Bool("recurse", "Recursively look at all keys prefixed with the given path.");
-        _separator = Flags.String("separator", "String to use as a separator for -keys.", "/");
+        _base64 = Flags.Bool("base64", "Prints values in Base64, which suits binary data.");
+        _detailed = Flags.Bool("detailed", "Also prints each key's indexes, flags and lock session.");
+        _keys = Flags.Bool("keys",
+            "Prints only the names under the prefix, each up to the next -separator. Add -recurse for the whole names.");
+        _recurse = Flags.Bool("recurse", "Prints KEY:VALUE for every key that starts with the argument.");
+        _separator = Flags.String("separator", "The text at which -keys cuts a name, so that a folder is one line.", "/");
     }
 
     public override string Name => "kv get";
 
-    public override string Synopsis => "Retrieves or lists data from the KV store";
+    public override string Synopsis => "Prints a key's value, or the keys with a prefix";
 
     protected override string Usage => """
         Usage: consul-fast kv get [options] [KEY_OR_PREFIX]
 
-          Retrieves the value from Consul's key-value store at the given key name. If
-          no key exists with that name, an error is returned. With -recurse, or -keys,
-          the name is a prefix and may be omitted. With both, all key names under the
-          prefix are listed.
+          Prints the value of one key and a newline, and fails if the key is absent.
+          With -keys or -recurse, the argument is an optional prefix, and an empty
+          result is no error.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -19,27 +19,28 @@ internal sealed class KvPutCommand : KvCommand
 
     public KvPutCommand()
     {
-        _acquire = Flags.Bool("acquire", "Obtain a lock on the key. The -session flag is then required.");
-        _base64 = Flags.Bool("base64", "Treat the data as base64 encoded.");
-        _cas = Flags.Bool("cas", "Perform a Check-And-Set operation. Without -modify-index the key is only created, never changed.");
-        _flags = Flags.UInt("flags", "Unsigned integer value to assign to this key-value pair. The default value is 0.");
-        _modifyIndex = Flags.UInt("modify-index", "Unsigned integer representing the ModifyIndex of the key, for -cas.");
-        _release = Flags.Bool("release", "Forfeit the lock on the key. The -session flag is then required.");
-        _session = Flags.String("session", "User-defined identifier of the session that holds the lock.");
+        _acquire = Flags.Bool("acquire", "Also locks the key for -session. Writes nothing if the lock is not available.");
+        _base64 = Flags.Bool("base64", "Decodes DATA from Base64 before storing it.");
+        _cas = Flags.Bool("cas", "Writes only if the key is unchanged since -modify-index. With an index of 0, the key must be absent.");
+        _flags = Flags.UInt("flags", "A number from 0 to 2^64-1 that is stored beside the value, for the application's own use.");
+        _modifyIndex = Flags.UInt("modify-index", "The ModifyIndex that -cas expects, as \"kv get -detailed\" prints it.");
+        _release = Flags.Bool("release", "Also unlocks the key. Writes nothing unless -session holds the lock.");
+        _session = Flags.String("session", "The ID of an existing session, for -acquire or -release.");
         _ttl = Flags.String("ttl", "Delete the key after this duration, such as 30s, unless it is written again or refreshed.");
     }
 
     public override string Name => "kv put";
 
-    public override string Synopsis => "Sets or updates data in the KV store";
+    public override string Synopsis => "Writes a key's value";
 
     protected override int FreeArguments => int.MaxValue;
 
     protected override string Usage => """
         Usage: consul-fast kv put [options] KEY [DATA]
 
-          Writes the data to the given path in the key-value store. The data is a
-          literal, @FILE for the content of a file, or - for standard input.
+          Creates KEY or overwrites its value. DATA is the value itself, @FILE, or - for
+          standard input, and is stored byte for byte. Without DATA, the value is empty.
+          Use at most one of -cas, -acquire and -release.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -32,13 +32,13 @@ internal sealed class LockCommand : ClientCommand
         _passStdin = Flags.Bool("pass-stdin", "Pass standard input to the command.");
         _shell = Flags.Bool("shell", "Run the command in a shell: $SHELL, or /bin/sh if unset.", true);
         _timeout = Flags.Duration("timeout", "How long to wait for the lock, such as 1s or 3h. Waits indefinitely by default.");
-        _try = Flags.Duration("try", "DEPRECATED. Use -timeout instead.");
-        _verbose = Flags.Bool("verbose", "Enable verbose output.");
+        _try = Flags.Duration("try", "A deprecated name for -timeout.");
+        _verbose = Flags.Bool("verbose", "Also reports each step of taking and releasing the lock.");
     }
 
     public override string Name => "lock";
 
-    public override string Synopsis => "Execute a command holding a lock";
+    public override string Synopsis => "Runs a command under a distributed lock or semaphore";
 
     protected override int FreeArguments => int.MaxValue;
 

@@ -15,13 +15,13 @@ internal sealed class AuthMethodCreateCommand : AclCommand
     public AuthMethodCreateCommand()
         : base(AclKind.AuthMethod, "create")
     {
-        _type = Flags.String("type", "Type of the auth method: `aws-iam|jwt|kubernetes`. Required.");
-        _name = Flags.String("name", "Name of the auth method. Required.");
+        _type = Flags.String("type", "The kind of identity provider: `aws-iam|jwt|kubernetes`. Required.");
+        _name = Flags.String("name", "The name that users pass to login -method. Required.");
         _method = new AuthMethodFlags(Flags);
         AddOutputFlags();
     }
 
-    public override string Synopsis => "Create an ACL auth method";
+    public override string Synopsis => "Lets an identity provider's users log in";
 
     protected override string Usage => """
         Usage: consul-fast acl auth-method create -name NAME -type TYPE [options]

@@ -9,9 +9,9 @@ internal sealed class AuthMethodDeleteCommand : AclCommand
     private readonly Flag<string> _name;
 
     public AuthMethodDeleteCommand()
-        : base(AclKind.AuthMethod, "delete") => _name = Flags.String("name", "Name of the auth method. Required.");
+        : base(AclKind.AuthMethod, "delete") => _name = Flags.String("name", "Selects the auth method by its name. Required.");
 
-    public override string Synopsis => "Delete an ACL auth method";
+    public override string Synopsis => "Removes an auth method with its rules and tokens";
 
     protected override string Usage => """
         Usage: consul-fast acl auth-method delete -name NAME [options]

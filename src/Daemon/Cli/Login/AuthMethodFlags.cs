@@ -22,14 +22,14 @@ internal sealed class AuthMethodFlags
     public AuthMethodFlags(FlagSet flags)
     {
         _displayName = flags.String("display-name", "Name to display in the web UI. Defaults to the auth method's name.");
-        _description = flags.String("description", "A description of the auth method.");
+        _description = flags.String("description", "A note on what the auth method is for.");
         _maxTokenTtl = flags.Duration("max-token-ttl", "Lifetime of tokens created by login, such as `8h`. Unlimited by default.");
         _tokenLocality = flags.String(
             "token-locality",
             "Whether tokens created by login are valid in this datacenter or in all datacenters: `local|global`. Defaults to local.");
         _config = flags.String(
             "config", "The auth method's configuration as JSON. Use @FILE to read a file, or - to read standard input.");
-        _host = flags.String("kubernetes-host", "Address of the Kubernetes API server. Required for -type=kubernetes.");
+        _host = flags.String("kubernetes-host", "The URL at which the servers reach the Kubernetes API. Required for -type=kubernetes.");
         _ca = flags.String(
             "kubernetes-ca-cert",
             "PEM-encoded CA certificate of the Kubernetes API server. Use @FILE to read a file. Required for -type=kubernetes.");

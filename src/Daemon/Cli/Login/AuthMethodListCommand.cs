@@ -8,7 +8,7 @@ internal sealed class AuthMethodListCommand : AclCommand
     public AuthMethodListCommand()
         : base(AclKind.AuthMethod, "list") => AddOutputFlags();
 
-    public override string Synopsis => "Lists ACL auth methods";
+    public override string Synopsis => "Prints all auth methods";
 
     protected override string Usage => """
         Usage: consul-fast acl auth-method list [options]

@@ -11,11 +11,11 @@ internal sealed class AuthMethodReadCommand : AclCommand
     public AuthMethodReadCommand()
         : base(AclKind.AuthMethod, "read")
     {
-        _name = Flags.String("name", "Name of the auth method. Required.");
+        _name = Flags.String("name", "Selects the auth method by its name. Required.");
         AddOutputFlags();
     }
 
-    public override string Synopsis => "Read an ACL auth method";
+    public override string Synopsis => "Prints one auth method";
 
     protected override string Usage => """
         Usage: consul-fast acl auth-method read -name NAME [options]

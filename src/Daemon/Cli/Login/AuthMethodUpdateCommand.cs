@@ -17,13 +17,13 @@ internal sealed class AuthMethodUpdateCommand : AclCommand
     public AuthMethodUpdateCommand()
         : base(AclKind.AuthMethod, "update")
     {
-        _name = Flags.String("name", "Name of the auth method. Required.");
+        _name = Flags.String("name", "Selects the auth method by its name. Required.");
         _noMerge = Flags.Bool("no-merge", "Reset all unspecified fields except the name and type.");
         _method = new AuthMethodFlags(Flags);
         AddOutputFlags();
     }
 
-    public override string Synopsis => "Update an ACL auth method";
+    public override string Synopsis => "Changes an auth method's settings";
 
     protected override string Usage => """
         Usage: consul-fast acl auth-method update -name NAME [options]

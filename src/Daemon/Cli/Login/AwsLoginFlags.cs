@@ -18,8 +18,8 @@ internal sealed class AwsLoginFlags(FlagSet flags)
         "aws-region", "AWS region. Defaults to AWS_REGION, then to AWS_DEFAULT_REGION, then to the profile's region.");
 
     private readonly Flag<string> _serverId = flags.String("aws-server-id-header-value", "The auth method's ServerIDHeaderValue, if set.");
-    private readonly Flag<string> _keyId = flags.String("aws-access-key-id", "AWS access key ID. Requires -aws-secret-access-key.");
-    private readonly Flag<string> _secret = flags.String("aws-secret-access-key", "AWS secret access key. Requires -aws-access-key-id.");
+    private readonly Flag<string> _keyId = flags.String("aws-access-key-id", "Signs with this access key. Needs -aws-secret-access-key.");
+    private readonly Flag<string> _secret = flags.String("aws-secret-access-key", "The secret that belongs to -aws-access-key-id.");
     private readonly Flag<string> _session = flags.String("aws-session-token", "AWS session token of a temporary access key.");
 
     public bool IsEnabled => _isEnabled.Value;

@@ -19,7 +19,7 @@ internal sealed class BindingRuleCreateCommand : AclCommand
         AddOutputFlags();
     }
 
-    public override string Synopsis => "Create an ACL binding rule";
+    public override string Synopsis => "Grants permissions to an auth method's users";
 
     protected override string Usage => """
         Usage: consul-fast acl binding-rule create -method NAME -bind-name NAME [options]

@@ -11,7 +11,7 @@ internal sealed class BindingRuleDeleteCommand : AclCommand
     public BindingRuleDeleteCommand()
         : base(AclKind.BindingRule, "delete") => _id = Flags.String("id", "ID of the binding rule, or a unique ID prefix. Required.");
 
-    public override string Synopsis => "Delete an ACL binding rule";
+    public override string Synopsis => "Removes one binding rule";
 
     protected override string Usage => """
         Usage: consul-fast acl binding-rule delete -id ID [options]

@@ -7,7 +7,7 @@ namespace Consul.Fast.Daemon.Cli.Login;
 /// <summary>The flags that describe a binding rule.</summary>
 internal sealed class BindingRuleFlags(FlagSet flags)
 {
-    private readonly Flag<string> _description = flags.String("description", "A description of the binding rule.");
+    private readonly Flag<string> _description = flags.String("description", "A note on what the rule is for.");
     private readonly Flag<string> _selector = flags.String(
         "selector", "Expression that a user's identity attributes must match. If empty, all users match.");
     private readonly Flag<string> _type = flags.String(

@@ -16,7 +16,7 @@ internal sealed class BindingRuleListCommand : AclCommand
         AddOutputFlags();
     }
 
-    public override string Synopsis => "Lists ACL binding rules";
+    public override string Synopsis => "Prints the binding rules";
 
     protected override string Usage => """
         Usage: consul-fast acl binding-rule list [options]

@@ -15,7 +15,7 @@ internal sealed class BindingRuleReadCommand : AclCommand
         AddOutputFlags();
     }
 
-    public override string Synopsis => "Read an ACL binding rule";
+    public override string Synopsis => "Prints one binding rule";
 
     protected override string Usage => """
         Usage: consul-fast acl binding-rule read -id ID [options]

@@ -23,7 +23,7 @@ internal sealed class BindingRuleUpdateCommand : AclCommand
         AddOutputFlags();
     }
 
-    public override string Synopsis => "Update an ACL binding rule";
+    public override string Synopsis => "Changes whom a binding rule matches or what it grants";
 
     protected override string Usage => """
         Usage: consul-fast acl binding-rule update -id ID [options]

@@ -29,7 +29,7 @@ internal sealed class LoginCommand : ClientCommand
         : base(ClientFlagSets.Client | ClientFlagSets.Server | ClientFlagSets.Namespace)
     {
         _method = Flags.String("method", "Name of the auth method to log in to. Required.");
-        Flags.String("type", "Type of the auth method. Ignored, because the auth method determines the type.");
+        Flags.String("type", "Ignored, because the auth method determines the type.");
         _bearerFile = Flags.String(
             "bearer-token-file", "File containing the identity provider's bearer token. Required without -aws-auto-bearer-token.");
         _sinkFile = Flags.String("token-sink-file", "File to write the new token's secret ID to. Required.");
@@ -39,7 +39,7 @@ internal sealed class LoginCommand : ClientCommand
 
     public override string Name => "login";
 
-    public override string Synopsis => "Login to Consul using an auth method";
+    public override string Synopsis => "Obtains a token from an auth method";
 
     protected override string Usage => """
         Usage: consul-fast login [options]

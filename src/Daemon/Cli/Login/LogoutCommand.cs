@@ -7,7 +7,7 @@ internal sealed class LogoutCommand() : ClientCommand(ClientFlagSets.Client | Cl
 {
     public override string Name => "logout";
 
-    public override string Synopsis => "Destroy a Consul token created with login";
+    public override string Synopsis => "Revokes a token that login has obtained";
 
     protected override string Usage => """
         Usage: consul-fast logout [options]

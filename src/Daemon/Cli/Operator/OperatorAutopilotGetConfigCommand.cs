@@ -10,12 +10,12 @@ internal sealed class OperatorAutopilotGetConfigCommand : OperatorCommand
 {
     public override string Name => "operator autopilot get-config";
 
-    public override string Synopsis => "Display the current Autopilot configuration";
+    public override string Synopsis => "Prints autopilot's settings";
 
     protected override string Usage => """
         Usage: consul-fast operator autopilot get-config [options]
 
-          Displays the current Autopilot configuration.
+          Prints the settings by which the leader promotes and removes servers.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -56,12 +56,13 @@ internal sealed class OperatorAutopilotSetConfigCommand : OperatorCommand
 
     public override string Name => "operator autopilot set-config";
 
-    public override string Synopsis => "Modify the current Autopilot configuration";
+    public override string Synopsis => "Changes autopilot's settings";
 
     protected override string Usage => """
         Usage: consul-fast operator autopilot set-config [options]
 
-          Modifies the current Autopilot configuration.
+          Changes the settings that the flags name, for the whole datacenter. The others
+          keep their values.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

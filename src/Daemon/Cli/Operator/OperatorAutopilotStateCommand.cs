@@ -13,16 +13,16 @@ internal sealed class OperatorAutopilotStateCommand : OperatorCommand
 {
     private readonly Flag<string> _format;
 
-    public OperatorAutopilotStateCommand() => _format = Flags.String("format", "Output format {pretty|json}.", "pretty");
+    public OperatorAutopilotStateCommand() => _format = Flags.String("format", "Prints text (pretty) or JSON (json).", "pretty");
 
     public override string Name => "operator autopilot state";
 
-    public override string Synopsis => "Display the current Autopilot state";
+    public override string Synopsis => "Prints autopilot's view of each server";
 
     protected override string Usage => """
         Usage: consul-fast operator autopilot state [options]
 
-          Displays the current Autopilot state. Version is the Consul API level of a
+          Prints each server's health and role. Version is the Consul API level of a
           server. Product is what the server runs; showing it needs node:read.
         """;
 

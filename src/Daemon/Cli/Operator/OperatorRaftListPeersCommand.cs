@@ -8,12 +8,12 @@ internal sealed class OperatorRaftListPeersCommand : OperatorCommand
 {
     public override string Name => "operator raft list-peers";
 
-    public override string Synopsis => "Display the current Raft peer configuration";
+    public override string Synopsis => "Lists the servers that take part in Raft";
 
     protected override string Usage => """
         Usage: consul-fast operator raft list-peers [options]
 
-          Displays the current Raft peer configuration.
+          Prints each Raft member's name, ID, address and role, and whether it votes.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

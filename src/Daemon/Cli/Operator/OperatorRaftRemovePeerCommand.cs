@@ -12,13 +12,13 @@ internal sealed class OperatorRaftRemovePeerCommand : OperatorCommand
 
     public OperatorRaftRemovePeerCommand()
     {
-        _address = Flags.String("address", "The address to remove from the Raft configuration.");
-        _id = Flags.String("id", "The ID to remove from the Raft configuration.");
+        _address = Flags.String("address", "Selects the server by its Raft address, as IP:PORT.");
+        _id = Flags.String("id", "Selects the server by its ID, as list-peers prints it.");
     }
 
     public override string Name => "operator raft remove-peer";
 
-    public override string Synopsis => "Remove a Consul server from the Raft configuration";
+    public override string Synopsis => "Drops a lost server from Raft";
 
     protected override string Usage => """
         Usage: consul-fast operator raft remove-peer [options]

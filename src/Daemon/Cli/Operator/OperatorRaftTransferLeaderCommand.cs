@@ -13,7 +13,7 @@ internal sealed class OperatorRaftTransferLeaderCommand : OperatorCommand
 
     public override string Name => "operator raft transfer-leader";
 
-    public override string Synopsis => "Transfer raft leadership to another node";
+    public override string Synopsis => "Makes another server the leader";
 
     protected override string Usage => """
         Usage: consul-fast operator raft transfer-leader [options]

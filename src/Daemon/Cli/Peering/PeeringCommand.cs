@@ -18,7 +18,7 @@ internal abstract class PeeringCommand : ClientCommand
         : base(ClientFlagSets.Client)
     {
         if (hasName) _name = Flags.String("name", "The local name of the peering. Required.");
-        if (hasFormat) _format = Flags.String("format", "Output format {pretty|json}.", "pretty");
+        if (hasFormat) _format = Flags.String("format", "Prints text (pretty) or JSON (json).", "pretty");
     }
 
     protected string PeerName => _name?.Value ?? "";

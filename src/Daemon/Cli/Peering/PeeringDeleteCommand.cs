@@ -7,7 +7,7 @@ internal sealed class PeeringDeleteCommand() : PeeringCommand(hasName: true, has
 {
     public override string Name => "peering delete";
 
-    public override string Synopsis => "Delete a peering";
+    public override string Synopsis => "Ends a peering and removes its imports";
 
     protected override string Usage => """
         Usage: consul-fast peering delete [options] -name=NAME

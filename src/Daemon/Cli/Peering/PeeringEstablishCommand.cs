@@ -14,7 +14,7 @@ internal sealed class PeeringEstablishCommand : PeeringCommand
     public PeeringEstablishCommand()
         : base(hasName: true, hasFormat: false)
     {
-        _meta = Flags.Map("meta", "Metadata of the peering, as `key=value`. May be specified multiple times.");
+        _meta = Flags.Map("meta", "Metadata of the peering, as `key=value`. Repeat it for several pairs.");
         _token = Flags.String("peering-token", "The other cluster's `token`, @FILE to read it from a file, or - for stdin. Required.");
     }
 

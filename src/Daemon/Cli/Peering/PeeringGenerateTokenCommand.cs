@@ -14,7 +14,7 @@ internal sealed class PeeringGenerateTokenCommand : PeeringCommand
     public PeeringGenerateTokenCommand()
         : base(hasName: true, hasFormat: true)
     {
-        _meta = Flags.Map("meta", "Metadata of a new peering, as `key=value`. May be specified multiple times.");
+        _meta = Flags.Map("meta", "Metadata of a new peering, as `key=value`. Repeat it for several pairs.");
         _addresses = Flags.Strings(
             "server-external-addresses",
             "Comma-separated host:port `addresses` that the peer dials instead of the servers' own, such as a load balancer's.");
@@ -22,7 +22,7 @@ internal sealed class PeeringGenerateTokenCommand : PeeringCommand
 
     public override string Name => "peering generate-token";
 
-    public override string Synopsis => "Generate a peering token";
+    public override string Synopsis => "Prints a token with which another cluster can peer";
 
     protected override string Usage => """
         Usage: consul-fast peering generate-token [options] -name=NAME

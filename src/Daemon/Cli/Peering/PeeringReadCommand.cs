@@ -11,7 +11,7 @@ internal sealed class PeeringReadCommand() : PeeringCommand(hasName: true, hasFo
 {
     public override string Name => "peering read";
 
-    public override string Synopsis => "Read a peering";
+    public override string Synopsis => "Prints one peering's state";
 
     protected override string Usage => """
         Usage: consul-fast peering read [options] -name=NAME

@@ -13,18 +13,21 @@ internal sealed class ServicesDeregisterCommand : ClientCommand
     public ServicesDeregisterCommand()
         : base(ClientFlagSets.Server | ClientFlagSets.Namespace)
     {
-        _id = Flags.String("id", "ID to delete. This must not be set if arguments are given.");
+        _id = Flags.String("id", "The instance to remove. If it was registered without an ID, this is its name.");
     }
 
     public override string Name => "services deregister";
 
-    public override string Synopsis => "Deregister services with the local agent";
+    public override string Synopsis => "Removes service instances from an agent";
 
     protected override string Usage => """
         Usage: consul-fast services deregister [options] [FILE...]
 
-          Deregister one or more services that were previously registered with the local
-          agent. Specify the services with agent configuration files or with -id.
+          Removes instances and their checks from the agent, and so from the catalog.
+          Name one with -id, or pass the files that you gave to "services register".
+
+          An instance in the agent's own configuration returns at the next reload or
+          start. Delete its definition there instead, and run "reload".
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

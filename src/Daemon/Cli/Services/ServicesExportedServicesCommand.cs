@@ -16,7 +16,7 @@ internal sealed class ServicesExportedServicesCommand : ClientCommand
     public ServicesExportedServicesCommand()
         : base(ClientFlagSets.Client)
     {
-        _format = Flags.String("format", "Output format {pretty|json}.", "pretty");
+        _format = Flags.String("format", "Prints text (pretty) or JSON (json).", "pretty");
         _filter = Flags.String("filter", "A filter `expression` on the fields Service and Consumers.Peers.");
     }
 
@@ -29,7 +29,7 @@ internal sealed class ServicesExportedServicesCommand : ClientCommand
 
           Lists the services that cluster peers may import, with wildcards expanded.
 
-              $ consul-fast services exported-services -filter='west in Consumers.Peers'
+              $ consul-fast services exported-services -filter='Service == orders'
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

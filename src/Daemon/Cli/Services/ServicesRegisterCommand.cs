@@ -23,27 +23,30 @@ internal sealed class ServicesRegisterCommand : ClientCommand
     public ServicesRegisterCommand()
         : base(ClientFlagSets.Server | ClientFlagSets.Namespace)
     {
-        _address = Flags.String("address", "Address of the service to register. Defaults to the node's address.");
-        _id = Flags.String("id", "ID of the service to register. Defaults to the service name.");
-        _kind = Flags.String("kind", "The services 'kind'. Empty for an ordinary service.");
-        _meta = Flags.Map("meta", "Metadata to set on the service, formatted as `key=value`. May be repeated.");
-        _name = Flags.String("name", "Name of the service to register.");
-        _port = Flags.Int("port", "Port of the service to register.");
-        _socket = Flags.String("socket", "Path to the Unix domain socket of the service to register.");
-        _taggedAddresses = Flags.Map("tagged-address", "Tagged address of the service, formatted as `key=host:port`. May be repeated.");
-        _tags = Flags.Strings("tag", "Tag to add to the service. May be repeated.");
+        _address = Flags.String("address", "The IP address or host name at which clients reach the instance, if it is not the node's.");
+        _id = Flags.String("id",
+            "Distinguishes the instance from others on this agent, and replaces one with the same ID. The default is the name.");
+        _kind = Flags.String("kind", "Marks the instance as a part of the mesh, such as mesh-gateway. Omit it for an application.");
+        _meta = Flags.Map("meta", "Stores this `key=value` with the instance. Repeat it for several pairs.");
+        _name = Flags.String("name", "The name by which clients find the service. Required without files.");
+        _port = Flags.Int("port", "The port on which the instance listens.");
+        _socket = Flags.String("socket", "The Unix socket on which the instance listens, instead of an address and port.");
+        _taggedAddresses = Flags.Map("tagged-address",
+            "A further address as `key=host:port`, such as wan=198.51.100.7:443. Repeat it for several.");
+        _tags = Flags.Strings("tag", "A label by which queries can select the instance. Repeat it for several.");
     }
 
     public override string Name => "services register";
 
-    public override string Synopsis => "Register services with the local agent";
+    public override string Synopsis => "Adds service instances to an agent";
 
     protected override string Usage => """
         Usage: consul-fast services register [options] [FILE...]
 
-          Register one or more services using the local agent API. Services can be
-          registered from files in the format of the agent's configuration, or, one at
-          a time, from flags.
+          Adds instances to the agent, which retains them across restarts and syncs them
+          to the catalog. Describe one instance with -name and further flags, or pass
+          HCL or JSON files with "service" blocks, as in the agent's configuration. Only
+          files can define checks and sidecars.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

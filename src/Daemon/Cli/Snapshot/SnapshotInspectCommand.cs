@@ -14,20 +14,21 @@ internal sealed class SnapshotInspectCommand : FlagCommand
 
     public SnapshotInspectCommand()
     {
-        _format = Flags.String("format", "Output format {pretty|json}.", "pretty");
-        _kvDepth = Flags.Int("kvdepth", "Can only be used with -kvdetails. The key prefix depth used to breakdown KV store data.", 2);
-        _kvDetails = Flags.Bool("kvdetails", "Provides a detailed KV space usage breakdown for any KV data that's been stored.");
-        _kvFilter = Flags.String("kvfilter", "Can only be used with -kvdetails. Limits KV key breakdown using this prefix filter.");
+        _format = Flags.String("format", "The report's format: pretty for tables, or json.", "pretty");
+        _kvDepth = Flags.Int("kvdepth", "How many leading path segments of a key form its group in -kvdetails.", 2);
+        _kvDetails = Flags.Bool("kvdetails", "Adds the count and size of the keys, grouped by prefix.");
+        _kvFilter = Flags.String("kvfilter", "Counts only keys with this prefix in -kvdetails.");
     }
 
     public override string Name => "snapshot inspect";
 
-    public override string Synopsis => "Displays information about a Consul snapshot file";
+    public override string Synopsis => "Shows what takes up the space in a snapshot";
 
     protected override string Usage => """
         Usage: consul-fast snapshot inspect [options] FILE
 
-          Displays information about a snapshot file on disk.
+          Prints a snapshot's ID, size, Raft index and term, and the count and size of
+          each type of record. It reads only FILE, and needs no agent.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -14,14 +14,16 @@ internal sealed class SnapshotRestoreCommand() : ClientCommand(ClientFlagSets.Se
 
     public override string Name => "snapshot restore";
 
-    public override string Synopsis => "Restores snapshot of Consul server state";
+    public override string Synopsis => "Replaces a datacenter's state with a snapshot";
 
     protected override string Usage => """
         Usage: consul-fast snapshot restore [options] FILE
 
-          Restores an atomic, point-in-time snapshot of the state of the Consul servers.
-          Everything that is not in the snapshot is lost. With ACLs, the token requires
-          acl:write in the running cluster.
+          Uploads FILE to the leader, which replaces the whole replicated state with it,
+          including the ACL tokens. Every write since the snapshot is lost, so save the
+          present state first if you might need it.
+
+          The token needs acl:write in the running cluster, not in the snapshot.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

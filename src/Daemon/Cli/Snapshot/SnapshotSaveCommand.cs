@@ -24,9 +24,9 @@ internal sealed class SnapshotSaveCommand : ClientCommand
     public SnapshotSaveCommand()
         : base(ClientFlagSets.Server)
     {
-        _appendFilename = Flags.String(
-            "append-filename",
-            "Comma-separated agent properties to append to the file name: version, dc, node and status.");
+        _appendFilename = Flags.String("append-filename",
+            "Inserts facts about the agent before FILE's extension: any of version, dc, node and status (leader or follower), "
+            + "separated by commas.");
         _level = Flags.Int(
             "level",
             "The highest state level to save. With 0, Consul 1.10 can restore the snapshot, and what is left out is printed.",
@@ -35,13 +35,18 @@ internal sealed class SnapshotSaveCommand : ClientCommand
 
     public override string Name => "snapshot save";
 
-    public override string Synopsis => "Saves snapshot of Consul server state";
+    public override string Synopsis => "Backs up a datacenter's state to a file";
 
     protected override string Usage => """
         Usage: consul-fast snapshot save [options] FILE
 
-          Retrieves an atomic, point-in-time snapshot of the state of the Consul servers
-          and saves it to a file.
+          Downloads the whole replicated state as of one Raft index. FILE is replaced
+          only after the download has passed verification. It contains tokens and
+          private keys, so only its owner can read it.
+
+          The token needs acl:write. The snapshot comes from the leader. With -stale,
+          any server can provide it, even without a leader, but it may lack the latest
+          writes.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

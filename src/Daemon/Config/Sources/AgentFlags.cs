@@ -23,16 +23,14 @@ internal sealed class AgentFlags
         }
 
         // -config-file and -config-dir share one list, to preserve their command-line order.
-        _configFiles = flags.Strings(
-            "config-file", "Path to a file in JSON or HCL format with a matching file extension. Can be specified multiple times.");
+        _configFiles = flags.Strings("config-file", "Loads settings from this .hcl or .json file. Repeat it for several.");
         flags.Add(new Flag<List<string>>(
             "config-dir",
-            "Path to a directory whose .hcl and .json files are read in alphabetical order. Can be specified multiple times.",
+            "Loads this directory's .hcl and .json files, sorted by name. Repeat it for several.",
             _configFiles.Value, "value", "", FlagParsers.Strings, shared: false));
-        _format = flags.String(
-            "config-format", "Config files are in this format irrespective of their extension. Must be 'hcl' or 'json'.");
-        _dev = flags.Add(Make("dev", "Starts the agent in development mode.", KeyType.Bool));
-        _hcl = flags.Strings("hcl", "A configuration fragment in HCL. Can be specified multiple times.");
+        _format = flags.String("config-format", "Parses every configuration file as hcl or as json, whatever its name.");
+        _dev = flags.Add(Make("dev", "Runs a single server for experiments, whose state is lost when it exits.", KeyType.Bool));
+        _hcl = flags.Strings("hcl", "Settings in HCL, as they would appear in a file. Repeat it for several.");
     }
 
     public IReadOnlyList<string> ConfigFiles => [.. _configFiles.Value.Where(static path => path.Length > 0)];

@@ -16,7 +16,7 @@ internal sealed class UiFolder(string path)
 
     /// <summary>Reads a file.</summary>
     /// <param name="address">The raw path from the request.</param>
-    /// <returns>Null if the file does not exist or is outside the directory.</returns>
+    /// <returns>Null if the file is missing or outside the directory.</returns>
     public (string Name, byte[] Content)? Read(string address)
     {
         string name = Uri.UnescapeDataString(WithoutVersion(address));

@@ -36,7 +36,7 @@ public sealed record ServiceInfo(
         static row => row.GatewayService?.Service ?? "");
 }
 
-/// <summary>The exported services that are part of the service mesh, by the name of the cluster peer.</summary>
+/// <summary>The exported mesh services, by the name of the cluster peer.</summary>
 [ConsulStruct(IsReply = true)]
 public sealed record IndexedExportedServiceList(SortedMap<IReadOnlyList<ServiceName>?>? Services)
 {

@@ -65,7 +65,7 @@ internal static class MeshViewMethods
     public static readonly ServiceMethod<ServiceSpecificRequest, IReadOnlyList<ServiceName>> IntentionUpstreamsDestination =
         AllowedUpstreams("Internal.IntentionUpstreamsDestination");
 
-    /// <summary>Lists the imported services that are part of the service mesh, of all cluster peers.</summary>
+    /// <summary>Lists the imported mesh services, of all cluster peers.</summary>
     public static readonly ServiceMethod<DcSpecificRequest, IReadOnlyList<PeeredServiceName>> PeeredUpstreams = new(
         "Internal.PeeredUpstreams", MethodRoute.Read, RpcScheduling.ThreadPool,
         DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read,

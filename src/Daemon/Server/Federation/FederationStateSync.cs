@@ -18,7 +18,7 @@ namespace Consul.Fast.Daemon.Server.Federation;
 /// Reports this datacenter's mesh gateways to the primary datacenter whenever they change, and replicates the other datacenters' federation
 /// states from the primary. The primary prunes the states of datacenters that no longer exist. Used only by the leader loop.
 /// </summary>
-/// <param name="isKnownToAll">Whether all servers in the datacenter support federation states.</param>
+/// <param name="isKnownToAll">Whether every local server can apply federation states.</param>
 /// <param name="token">Returns the token for RPCs to the primary datacenter.</param>
 internal sealed class FederationStateSync(
     IServerContext server, BlockingQuery queries, CommandProposer commands, DatacenterCaller others, Func<bool> isKnownToAll,
