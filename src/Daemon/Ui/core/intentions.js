@@ -1,4 +1,6 @@
-// Intentions define which services may call which. An intention is identified by its source and destination; * matches all other services.
+// Intentions define which services may call which. An intention is identified by its source, the source's cluster peer if any, and its
+// destination. * matches all other services of one cluster.
+import { withPeer } from './imports.js';
 import { link } from './place.js';
 
 const decode = part => { try { return decodeURIComponent(part); } catch { return part; } };
@@ -6,9 +8,12 @@ const decode = part => { try { return decodeURIComponent(part); } catch { return
 /** Consul's URLs include the namespaces: default:web:default:db. */
 export const intentionLink = (dc, source, destination) => link(dc, 'intentions', ['default', source, 'default', destination].map(encodeURIComponent).join(':'));
 
-export function namesOf(id = '') {
+export const linkTo = (dc, one) => withPeer(intentionLink(dc, one.SourceName, one.DestinationName), one.SourcePeer);
+export const keyOf = one => `${one.SourceName} ${one.DestinationName} ${one.SourcePeer ?? ''}`;
+
+export function namesOf(id = '', peer) {
   const [, source, , destination, ...rest] = id.split(':').map(decode);
-  return destination && !rest.length ? { source, destination } : null;
+  return destination && !rest.length ? { source, destination, peer } : null;
 }
 
 /** Normalizes permissions so that typed and stored versions compare equal: ignores property order, spelling and empty values. */
@@ -21,6 +26,17 @@ function plain(name, value) {
 /** The fields that users edit. Comparisons ignore who created the intention and when. */
 const meaning = one => one && JSON.stringify([one.Permissions?.length ? one.Permissions : one.Action, one.Description ?? ''], plain);
 export const isSame = (one, other) => meaning(one) === meaning(other);
-/** Sources of cluster peers match no local service, so the UI neither shows nor edits them. */
-export const isLocal = one => !one.SourcePeer;
-export const isOf = (one, { source, destination }) => one.SourceName === source && one.DestinationName === destination;
+export const isOf = (one, { source, destination, peer }) => one.SourceName === source && one.DestinationName === destination && one.SourcePeer === peer;
+
+/**
+ * Selects the intentions for calls to or from a local service, and adds `isOverridden` to each. A peer's service is another service than
+ * the local one of its name.
+ * @param side the service's side: destination or source
+ */
+export function applyingTo(all, name, side) {
+  const [own, far] = side === 'source' ? ['SourceName', 'DestinationName'] : ['DestinationName', 'SourceName'];
+  const rules = all.filter(one => one.SourcePeer ? side === 'destination' && [name, '*'].includes(one[own]) : one[own] === name || (one[own] === '*' && one[far] !== name));
+  const overrides = (other, one) => other.SourcePeer === one.SourcePeer && other.Precedence > one.Precedence && [one[far], '*'].includes(other[far]);
+  // Only a wildcard for this service can be overridden entirely.
+  return rules.map(one => ({ ...one, isOverridden: one[own] === '*' && rules.some(other => overrides(other, one)) }));
+}

@@ -9,12 +9,12 @@ const badges = { allow: ['Allow', 'M2 6.5 5 9.5 10 3'], deny: ['Deny', 'M3 3l6 6
 /** Shows an action by label, icon and color. */
 export const badge = action => h('span', { class: `badge ${action}` }, h('svg', { viewBox: '0 0 12 12', 'aria-hidden': 'true' }, h('path', { d: badges[action][1] })), badges[action][0]);
 
-/** Returns [source, verb, destination]. Service names are objects. */
-function say({ SourceName: from, DestinationName: to, Action, Permissions }) {
+/** Returns the parts of a sentence, in which names are objects. A wildcard source covers only its own cluster. */
+function say({ SourceName: from, SourcePeer: peer, DestinationName: to, Action, Permissions }) {
   const some = Permissions?.length > 0, denied = !some && Action === 'deny', any = denied ? 'no' : 'any';
-  const who = from === '*' ? `${any} ${to === '*' ? '' : 'other '}service` : { name: from };
-  const whom = to !== '*' ? { name: to } : from === '*' ? (denied ? 'another' : 'any other') : `${any} other service`;
-  return [who, some ? 'may send some requests to' : denied && from !== '*' && to !== '*' ? 'may not call' : 'may call', whom];
+  const who = from === '*' ? `${any} ${to === '*' ? '' : 'other '}${peer ? '' : 'local '}service` : { name: from };
+  const whom = to !== '*' ? { name: to } : from === '*' ? (peer ? 'any local service' : denied ? 'another' : 'any other') : `${any} other service`;
+  return [who, ...peer ? ['from peer', { name: peer }] : [], some ? 'may send some requests to' : denied && from !== '*' && to !== '*' ? 'may not call' : 'may call', whom];
 }
 
 const start = text => text[0].toUpperCase() + text.slice(1);

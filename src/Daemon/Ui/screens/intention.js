@@ -23,7 +23,7 @@ export function intention({ dc, signal, draw, all }) {
   const begin = (from, one) => ({ ...from, seen: one, action: one?.Permissions?.length ? 'some' : one?.Action ?? 'allow', description: one?.Description ?? '', rules: one?.Permissions ? JSON.stringify(one.Permissions, null, 2) : example });
 
   function show(wanted, isNew) {
-    if (creating === isNew && names?.source === wanted?.source && names?.destination === wanted?.destination) return;
+    if (creating === isNew && names?.source === wanted?.source && names?.destination === wanted?.destination && names?.peer === wanted?.peer) return;
     names = wanted;
     creating = isNew;
     const kept = draftOf(place, draftName());
@@ -115,16 +115,17 @@ export function intention({ dc, signal, draw, all }) {
     const others = one.Meta?.['external-source'];
     return h('section', { key: 'one', class: 'value' },
       h('header', {}, back(), h('h2', {}, sentence(one)),
-        h('button', { ...able(one.DestinationName), onclick: edit }, 'Edit'), h('button', { class: 'plain', ...able(one.DestinationName), onclick: remove }, 'Delete')),
+        !one.SourcePeer && [h('button', { ...able(one.DestinationName), onclick: edit }, 'Edit'), h('button', { class: 'plain', ...able(one.DestinationName), onclick: remove }, 'Delete')]),
       h('p', {}, badge(actionOf(one))),
+      one.SourcePeer && h('p', {}, `To change a peer's access, edit the service-intentions config entry "${one.DestinationName}" with `, h('code', {}, 'consul-fast config write'), '.'),
       others && h('p', {}, `This intention is managed by ${others}, which may overwrite your changes.`),
       one.Permissions?.length > 0 && [h('p', { class: 'soft' }, 'The first matching permission applies. Requests that match none follow the default ACL policy.'),
         h('ol', { class: 'ways' }, one.Permissions.map(each => h('li', {}, badge(each.Action), ` ${requests(each.HTTP)}`)))],
-      facts([['Description', one.Description], ['Source', service(one.SourceName)], ['Destination', service(one.DestinationName)], ['Precedence', one.Precedence && `${one.Precedence} of 9: exact names take precedence`], ['ID', one.ID],
+      facts([['Description', one.Description], ['Source', service(one.SourceName, one.SourcePeer)], ['Source peer', one.SourcePeer], ['Destination', service(one.DestinationName)], ['Precedence', one.Precedence && `${one.Precedence} of 9: exact names take precedence`], ['ID', one.ID],
         ...Object.entries(one.Meta ?? {})]));
   }
 
-  const service = name => name === '*' ? 'all services that no other intention names' : h('a', { href: link(dc, 'services', name) }, name);
+  const service = (name, peer) => name === '*' ? `all ${peer ? "of the peer's" : 'local'} services that no other intention names` : peer ? name : h('a', { href: link(dc, 'services', name) }, name);
   const back = () => h('a', { class: 'back', href: link(dc, 'intentions') }, 'Back');
 
   /** Limits the suggestions per field, to avoid re-rendering thousands of names on every keystroke. */
@@ -149,7 +150,7 @@ export function intention({ dc, signal, draw, all }) {
   }
 
   function edit() {
-    if (!names || draft || !now() || able(names.destination).disabled) return;
+    if (!names || names.peer || draft || !now() || able(names.destination).disabled) return;
     draft = begin(names, now());
     draw();
   }

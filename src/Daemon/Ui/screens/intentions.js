@@ -1,7 +1,8 @@
 // The intentions screen: the list on one side, the selected intention on the other.
 import { h, render } from '../core/view.js';
 import { onChange } from '../core/changes.js';
-import { intentionLink, isLocal, namesOf } from '../core/intentions.js';
+import { currentPeer } from '../core/imports.js';
+import { keyOf, linkTo, namesOf } from '../core/intentions.js';
 import { bind } from '../core/keys.js';
 import { here, link, note, onMove } from '../core/place.js';
 import { onPulse } from '../core/pulse.js';
@@ -9,12 +10,11 @@ import { onRights } from '../core/rights.js';
 import { watch } from '../core/watch.js';
 import { count } from '../core/words.js';
 import { empty, none, notice } from '../parts/notice.js';
-import { actionOf, badge, sentence } from '../parts/rule.js';
+import { actionOf, badge, sentence, words } from '../parts/rule.js';
 import { intention } from './intention.js';
 import '../parts/row-list.js';
 
 const kinds = { allow: 'allow', deny: 'deny', 'app-aware': 'per request' };
-const keyOf = one => `${one.SourceName} ${one.DestinationName}`;
 
 export function show(host, { dc, signal }) {
   let all = null, fault = null, text = '', chosen = [], last = {};
@@ -24,7 +24,7 @@ export function show(host, { dc, signal }) {
     const { names, query } = here();
     text = query.get('filter') ?? '';
     chosen = (query.get('access') ?? '').split(',').filter(kind => kinds[kind]);
-    one.show(names[2] === 'create' ? { source: query.get('source') ?? '', destination: query.get('destination') ?? '' } : namesOf(names[2]), names[2] === 'create');
+    one.show(names[2] === 'create' ? { source: query.get('source') ?? '', destination: query.get('destination') ?? '' } : namesOf(names[2], currentPeer()), names[2] === 'create');
     draw();
   }
 
@@ -50,7 +50,7 @@ export function show(host, { dc, signal }) {
   const chip = (kind, ...label) => h('button', { class: 'chip', 'aria-pressed': String(kind ? chosen.includes(kind) : !chosen.length), onclick: () => set('access', kind) }, label);
   const head = () => h('header', { class: 'head' },
     h('h1', {}, 'Intentions'),
-    h('input', { class: 'search', type: 'search', value: text, placeholder: 'Search by service', 'aria-label': 'Search intentions', 'data-find': true, oninput: event => set('filter', event.target.value) }),
+    h('input', { class: 'search', type: 'search', value: text, placeholder: 'Search by service or peer', 'aria-label': 'Search intentions', 'data-find': true, oninput: event => set('filter', event.target.value) }),
     h('div', { class: 'chips', role: 'group', 'aria-label': 'Filter by action' }, chip('', `All ${count(all.length)}`), Object.entries(kinds).map(([kind, title]) => {
       const number = all.filter(each => actionOf(each) === kind).length;
       return (number > 0 || chosen.includes(kind)) && chip(kind, `${count(number)} ${title}`);
@@ -62,8 +62,8 @@ export function show(host, { dc, signal }) {
     const shown = select();
     if (!shown.length) return empty('No intention matches');
     return h('row-list', {
-      class: 'rules', 'aria-label': 'Intentions', items: shown, keyOf, chosen: one.names && `${one.names.source} ${one.names.destination}`,
-      link: each => intentionLink(dc, each.SourceName, each.DestinationName), row: each => [badge(actionOf(each)), h('span', { class: 'said' }, sentence(each))],
+      class: 'rules', 'aria-label': 'Intentions', items: shown, keyOf, chosen: one.names && keyOf({ SourceName: one.names.source, DestinationName: one.names.destination, SourcePeer: one.names.peer }),
+      link: each => linkTo(dc, each), row: each => [badge(actionOf(each)), h('span', { class: 'said', title: words(each) }, sentence(each))],
     });
   }
 
@@ -78,7 +78,7 @@ export function show(host, { dc, signal }) {
     onData(data) {
       // Group by destination, in precedence order. Wildcard destinations come last.
       const place = each => each.DestinationName === '*' ? '\uffff' : each.DestinationName;
-      all = data.filter(isLocal).sort((a, b) => place(a) < place(b) ? -1 : place(a) > place(b) ? 1 : b.Precedence - a.Precedence);
+      all = data.sort((a, b) => place(a) < place(b) ? -1 : place(a) > place(b) ? 1 : b.Precedence - a.Precedence);
       fault = null;
       draw();
     },

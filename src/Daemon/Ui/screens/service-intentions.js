@@ -1,7 +1,7 @@
 // The intentions that apply to one service, grouped by their effect.
 import { h } from '../core/view.js';
 import { defaultPolicy } from '../core/api.js';
-import { intentionLink, isLocal } from '../core/intentions.js';
+import { applyingTo, keyOf, linkTo } from '../core/intentions.js';
 import { link } from '../core/place.js';
 import { watch } from '../core/watch.js';
 import { notice } from '../parts/notice.js';
@@ -15,28 +15,25 @@ export function intentions({ dc, name, signal, draw }) {
   function view() {
     if (!all) return fault ? notice(fault.kind, fault.message, { needs: 'intention:read' }) : notice('loading');
     return h('section', { key: 'intentions', class: 'part rules-of' },
-      direction('Inbound intentions', 'DestinationName', 'SourceName', 'destination'),
-      direction('Outbound intentions', 'SourceName', 'DestinationName', 'source'),
+      direction('Inbound intentions', 'destination'),
+      direction('Outbound intentions', 'source'),
       defaultPolicy() && h('p', { class: 'soft' }, `Connections that match no intention are ${defaultPolicy() === 'allow' ? 'allowed' : 'denied'} by the default ACL policy.`));
   }
 
-  /** @param own the field that names this service; `peer` names the other service */
-  function direction(title, own, peer, parameter) {
-    const rules = all.filter(one => one[own] === name || (one[own] === '*' && one[peer] !== name));
-    // Only a wildcard for this service can be overridden entirely.
-    const isOverridden = one => one[own] === '*' && rules.some(other => other.Precedence > one.Precedence && [one[peer], '*'].includes(other[peer]));
-    const byEffect = Object.groupBy(rules, one => isOverridden(one) ? 'overridden' : actionOf(one));
+  function direction(title, side) {
+    const rules = applyingTo(all, name, side);
+    const byEffect = Object.groupBy(rules, one => one.isOverridden ? 'overridden' : actionOf(one));
     return h('section', {}, h('h2', {}, title),
       rules.length ? Object.entries(groups).map(([effect, label]) => byEffect[effect] && h('div', { 'data-effect': effect }, h('h3', { class: 'soft' }, label), h('ul', {}, byEffect[effect].map(one => row(one, effect)))))
         : h('p', { class: 'soft' }, 'No intentions apply.'),
-      h('a', { class: 'button', href: `${link(dc, 'intentions', 'create')}?${parameter}=${encodeURIComponent(name)}` }, 'New intention'));
+      h('a', { class: 'button', href: `${link(dc, 'intentions', 'create')}?${side}=${encodeURIComponent(name)}` }, 'New intention'));
   }
 
-  const row = (one, effect) => h('li', { key: `${one.SourceName} ${one.DestinationName}` }, badge(effect), h('a', { href: intentionLink(dc, one.SourceName, one.DestinationName) }, sentence(one)));
+  const row = (one, effect) => h('li', { key: keyOf(one) }, badge(effect), h('a', { href: linkTo(dc, one) }, sentence(one)));
 
   watch('connect/intentions', {
     query: { dc }, signal,
-    onData(data) { all = data.filter(isLocal); fault = null; draw(); },
+    onData(data) { all = data; fault = null; draw(); },
     onFault(now) { if (!all) { fault = now; draw(); } },
   });
   return { view };

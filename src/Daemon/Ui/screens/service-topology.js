@@ -1,7 +1,7 @@
 // A service's downstreams and upstreams in the service mesh, connected by lines that show whether intentions allow the traffic.
 import { h } from '../core/view.js';
-import { path } from '../core/api.js';
-import { intentionLink } from '../core/intentions.js';
+import { call, path } from '../core/api.js';
+import { applyingTo, intentionLink, linkTo } from '../core/intentions.js';
 import { link } from '../core/place.js';
 import { addInstanceCounts, healthOf, healthyCount, statusNames } from '../core/service-health.js';
 import { turns } from '../core/turns.js';
@@ -33,6 +33,7 @@ export function topology({ dc, name, kind, signal, draw }) {
       h('div', { class: found.Downstreams.some(peer => actionOf(peer) !== 'deny') ? 'centre reached' : 'centre' }, h('b', {}, name), h('span', { class: 'soft' }, found.Protocol)),
       side('Upstreams', other => [name, other]),
       found.FilteredByACLs && h('p', { class: 'soft' }, 'Some services are hidden by ACLs.'),
+      found.peerError && h('p', { class: 'soft' }, `Callers from cluster peers are unknown: ${found.peerError.message}`),
       flow.view());
   }
 
@@ -42,7 +43,7 @@ export function topology({ dc, name, kind, signal, draw }) {
     return [
       h('h2', { class: kind }, title, all.length > most && h('span', { class: 'soft' }, ` (${most} of ${count(all.length)})`)),
       h('div', { class: `peers ${kind}` }, peers.length
-        ? [h('ul', {}, peers.map(peer => h('li', { key: `${peer.Datacenter} ${peer.Name}`, class: actionOf(peer) }, card(peer, endsOf(peer.Name)), flow.of(title, peer)))), lines(peers, title === 'Upstreams')]
+        ? [h('ul', {}, peers.map(peer => peer.rule ? peerSource(peer) : h('li', { key: `${peer.Datacenter} ${peer.Name}`, class: actionOf(peer) }, card(peer, endsOf(peer.Name)), flow.of(title, peer)))), lines(peers, title === 'Upstreams')]
         : h('p', { class: 'soft' }, `No known ${kind}.`))];
   }
 
@@ -56,11 +57,24 @@ export function topology({ dc, name, kind, signal, draw }) {
     ];
   }
 
+  const peerSource = ({ rule, ...source }) => h('li', { key: linkTo(dc, rule), class: actionOf(source) },
+    h('p', {}, h('span', { class: 'name' }, rule.SourceName === '*' ? 'Any other service' : rule.SourceName), h('span', { class: 'soft' }, `from peer ${rule.SourcePeer}`)),
+    h('p', {}, badge(actionOf(source)), h('a', { class: 'soft', href: linkTo(dc, rule) }, 'View intention')));
+
+  /** The topology has only local services, so the callers from cluster peers come from the intentions. No intention targets a gateway. */
+  async function addPeerSources(data) {
+    if (kind) return;
+    const filter = `DestinationName == ${JSON.stringify(name)} or DestinationName == "*"`;
+    const reply = await call('connect/intentions', { query: { dc, filter, stale: '' }, signal }).catch(error => { data.peerError = error; });
+    const rules = applyingTo(reply?.data ?? [], name, 'destination').filter(rule => rule.SourcePeer && !rule.isOverridden);
+    data.Downstreams.push(...rules.map(rule => ({ rule, Intention: { Allowed: rule.Action === 'allow', HasPermissions: rule.Permissions?.length > 0 } })));
+  }
+
   watch(`internal/ui/service-topology/${path(name)}`, {
     query: { dc, kind }, signal,
     async onData(data) {
       const isLatest = turn(), peers = [...data.Downstreams, ...data.Upstreams];
-      await addInstanceCounts(dc, peers, signal);
+      await Promise.all([addInstanceCounts(dc, peers, signal), addPeerSources(data)]);
       if (signal.aborted || !isLatest()) return;
       for (const peer of peers) Object.assign(peer, healthOf(peer));
       found = data;
