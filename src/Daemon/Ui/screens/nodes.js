@@ -35,7 +35,7 @@ export function show(host, { dc, signal, before }) {
       sign(item.state),
       h('span', { class: 'titled' }, h('span', { class: 'name' }, item.Node), server && h('span', { class: 'tag' }, server.isLeader ? 'leader' : 'server')),
       h('span', { class: 'cell address' }, item.Address),
-      h('span', { class: 'cell' }, member && productOf(member)),
+      h('span', { class: 'cell', title: member && productOf(member) }, member && productOf(member)),
       h('span', { class: 'cell wide-only' }, many(item.ServiceCount, 'instance')),
       member && hasFailed(member) ? h('span', { class: 'status down' }, 'Not responding') : checks(item.ChecksCritical + item.ChecksWarning, item.ChecksCritical + item.ChecksWarning + item.ChecksPassing),
     ];

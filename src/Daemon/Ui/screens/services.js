@@ -19,6 +19,7 @@ const narrowings = {
   kind: item => [item.Kind || 'service', item.ConnectedWithProxy || item.ConnectedWithGateway ? 'in-mesh' : 'not-in-mesh'],
   source: item => item.ExternalSources ?? [],
 };
+const gateways = { 'api-gateway': 'API gateway', 'ingress-gateway': 'ingress gateway', 'mesh-gateway': 'mesh gateway', 'terminating-gateway': 'terminating gateway' };
 const choices = [['down', 'critical'], ['degraded', 'warning'], ['healthy', 'passing'], ['unchecked', 'unknown', 'without checks']];
 
 export function show(host, { dc, signal, before }) {
@@ -37,7 +38,9 @@ export function show(host, { dc, signal, before }) {
 
   const row = item => [
     sign(item.state, ''),
-    h('span', { class: 'titled' }, h('span', { class: 'name' }, item.Name), h('span', { class: 'tags' }, item.PeerName && h('span', { class: 'tag' }, `from ${item.PeerName}`), (item.Tags ?? []).map(tag => h('span', { class: 'tag' }, tag)))),
+    h('span', { class: 'titled', title: [item.Name, ...item.Tags ?? []].join(', ') }, h('span', { class: 'name' }, item.Name),
+      gateways[item.Kind] && h('span', { class: 'tag gateway' }, gateways[item.Kind]),
+      h('span', { class: 'tags' }, item.PeerName && h('span', { class: 'tag' }, `from ${item.PeerName}`), (item.Tags ?? []).map(tag => h('span', { class: 'tag' }, tag)))),
     h('span', { class: `status ${item.status}` }, statusNames[item.status]),
     h('span', { class: 'cell' }, healthyCount(item)),
     details([causeOf(item), !item.PeerName && since(outages.ofService(item.Name, item.status))].filter(Boolean).join('; ')),
@@ -46,7 +49,7 @@ export function show(host, { dc, signal, before }) {
 
   /** Sidecar proxies are shown with their service, not as separate rows. */
   const prepare = services => services.filter(item => item.Kind !== 'connect-proxy')
-    .map(item => Object.assign(item, healthOf(item), { worstCheck: worst(item), sought: [item.Name, item.PeerName ?? '', ...item.Tags ?? []].join(' ').toLowerCase() }));
+    .map(item => Object.assign(item, healthOf(item), { worstCheck: worst(item), sought: [item.Name, item.PeerName ?? '', gateways[item.Kind] ?? '', ...item.Tags ?? []].join(' ').toLowerCase() }));
 
   /** The agent sorts by name. The summaries of imports lack the fields that Consul's URLs filter by. */
   function merge() {
