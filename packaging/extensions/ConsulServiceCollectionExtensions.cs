@@ -29,7 +29,8 @@ public static class ConsulServiceCollectionExtensions
             var options = provider.GetRequiredService<IOptionsMonitor<ConsulAgentOptions>>();
             return new AgentClient(
                 () => options.CurrentValue, provider.GetService<TimeProvider>() ?? TimeProvider.System,
-                provider.GetService<IConfiguration>());
+                provider.GetService<IConfiguration>(),
+                provider.GetRequiredService<ILoggerFactory>().CreateLogger("Consul.Fast.Extensions.Agent"));
         });
         services.TryAddSingleton(static provider =>
             new ConsulKvClient(provider.GetRequiredService<AgentClient>(), provider.GetRequiredService<ILogger<ConsulKvClient>>()));

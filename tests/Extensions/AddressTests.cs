@@ -7,6 +7,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.ServiceDiscovery;
 using Yarp.ReverseProxy.Configuration;
 using static Consul.Fast.Extensions.Tests.Resolution;
@@ -59,6 +60,24 @@ public sealed class AddressTests
         using HttpClient http = services.GetRequiredService<IHttpClientFactory>().CreateClient();
 
         Assert.Equal("http", await http.GetStringAsync(address));
+    }
+
+    [Theory]
+    [InlineData("api.example.test", 1)]
+    [InlineData("api", 0)]
+    public async Task Service_that_replaces_a_host_name_is_logged_once(string name, int warnings)
+    {
+        await using TestAgent agent = await TestAgents.StartAsync();
+        var log = new LogRecorder();
+        await using ServiceProvider services = CreateServices(agent).AddSingleton<ILoggerFactory>(log).BuildServiceProvider();
+        await ResolveAsync(services, "http://other.example.test");
+        for (int port = 1; port <= 2; port++)
+        {
+            await agent.PutAsync("catalog/register", new { Node = "other", Address = "127.0.0.2", Service = new { Service = name, Port = port } });
+            await Until.True(async () => await ResolveAsync(services, $"http://{name}") == $"127.0.0.2:{port}");
+        }
+
+        Assert.Equal(warnings, log.Count("resolves to a service in the catalog instead of through DNS"));
     }
 
     [Fact]

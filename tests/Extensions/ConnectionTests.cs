@@ -51,6 +51,7 @@ public sealed class ConnectionTests : IDisposable
     }
 
     [Theory]
+    [InlineData("CONSUL_HTTP_ADDR=variable:1", "Consul:Address=ftp://unused Consul:Token=section", "http://variable:1", "section")]
     [InlineData("", "Consul:Address=section:1 Consul:Token=section", "http://section:1", "section")]
     [InlineData("CONSUL_HTTP_ADDR=variable:1 CONSUL_HTTP_TOKEN=variable", "Consul:Address=section:1 Consul:TokenFile=absent", "http://variable:1", "variable")]
     [InlineData("CONSUL_HTTP_ADDR=variable:1", "CONSUL_HTTP_ADDR=host:1 Consul:UseTls=true", "https://host:1", null)]
@@ -65,7 +66,30 @@ public sealed class ConnectionTests : IDisposable
     {
         Assert.Equal(2, Resolve(new(), "", "Consul:Timeout=00:00:02").Timeout.TotalSeconds);
         Assert.Equal(30, Resolve(new() { Timeout = TimeSpan.FromSeconds(30) }, "", "Consul:Timeout=00:00:02").Timeout.TotalSeconds);
-        Assert.Throws<InvalidOperationException>(() => Resolve(new(), "", "Consul:Timeout=soon"));
+        Assert.Throws<InvalidOperationException>(() => Resolve(new() { Timeout = TimeSpan.Zero }, ""));
+    }
+
+    [Theory]
+    [InlineData("Timeout", "30", "secret")]
+    [InlineData("Timeout", "30s", "secret")]
+    [InlineData("Timeout", "0", "secret")]
+    [InlineData("VerifyCertificate", "no", "secret")]
+    [InlineData("ClientCertificateFile", "client.pfx", "secret")]
+    [InlineData("ClientKeyFile", "key.pem", "secret")]
+    [InlineData("UseTls", "yes", null)]
+    [InlineData("Address", "http://user:secret@agent", null)]
+    public void Invalid_setting_is_ignored_with_one_warning(string name, string value, string? token)
+    {
+        var log = new LogRecorder();
+        IConfiguration configuration = new ConfigurationBuilder().AddInMemoryCollection(Split($"Consul:{name}={value} Consul:Token=secret")).Build();
+        var variables = new AgentVariables(static _ => null, configuration, log);
+
+        Assert.All([new AgentSettings(new(), variables), new AgentSettings(new(), variables)], settings => Assert.Equal(
+            ("http://127.0.0.1:8500", 30d, true, "", token),
+            (settings.ToString(), settings.Timeout.TotalSeconds, settings.VerifiesCertificate,
+                settings.ClientCertificateFile + settings.ClientKeyFile, settings.ReadToken())));
+        Assert.Equal(1, log.Count($"Warning: Ignoring the setting Consul:{name}: "));
+        Assert.DoesNotContain("secret", log.Text, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -144,6 +144,32 @@ public sealed class RegistrationTests
         Assert.Equal(1, log.Count("The agent did not respond in time"));
     }
 
+    [Theory]
+    [InlineData("192.0.2.1:8300", null, 1)]
+    [InlineData("[2001:db8::1]:8300", null, 1)]
+    [InlineData("127.0.0.1:8300", null, 0)]
+    [InlineData("192.0.2.1:8300", "127.0.0.1", 0)]
+    public async Task Loopback_listener_in_a_routable_cluster_causes_one_warning(string leader, string? address, int warnings)
+    {
+        (int lookups, int updates) = (0, 0);
+        await using WebApplication agent = await WebApps.CreateBuilder().StartAsync(app =>
+        {
+            // The first lookup fails, and the second finds no leader.
+            app.MapGet("/v1/status/leader", () => Interlocked.Increment(ref lookups) switch { 1 => "<", 2 => "\"\"", _ => $"\"{leader}\"" });
+            app.MapPut("/v1/agent/{**rest}", () => Interlocked.Increment(ref updates));
+        });
+        var log = new LogRecorder();
+        await using WebApplication web =
+            await CreateBuilder(options => options.Address = agent.Urls.Single(), log, options => options.Address = address).StartAsync();
+
+        const string Warning = "is registered at 127.0.0.1, which other hosts cannot reach";
+        (int, int) expected = (address is null ? 3 : 0, warnings);
+        await Until.True(() => (lookups, log.Count(Warning)) == expected);
+        int before = updates;
+        await Until.True(() => updates > before + 5);
+        Assert.Equal(expected, (lookups, log.Count(Warning)));
+    }
+
     [Fact]
     public async Task Interval_must_be_shorter_than_the_ttl()
     {

@@ -1,6 +1,7 @@
 using System.Net.Http.Headers;
 using System.Text;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Extensions;
 
@@ -21,10 +22,10 @@ internal sealed class AgentClient : IDisposable
     private readonly AgentVariables _variables;
     private readonly HttpClient _http;
 
-    public AgentClient(Func<ConsulAgentOptions> options, TimeProvider time, IConfiguration? configuration = null)
+    public AgentClient(Func<ConsulAgentOptions> options, TimeProvider time, IConfiguration? configuration = null, ILogger? logger = null)
     {
         _options = options;
-        _variables = new AgentVariables(Environment.GetEnvironmentVariable, configuration);
+        _variables = new AgentVariables(Environment.GetEnvironmentVariable, configuration, logger);
         Time = time;
         // Reading the settings here also reports invalid ones at startup.
         TimeSpan timeout = GetSettings().Timeout;

@@ -5,6 +5,7 @@ namespace Consul.Fast.Extensions;
 /// <summary>The generated JSON codecs of the agent's requests, responses and events.</summary>
 [JsonSourceGenerationOptions(DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull, Converters = [typeof(GoDurationConverter)])]
 [JsonSerializable(typeof(bool))]
+[JsonSerializable(typeof(string))]
 [JsonSerializable(typeof(KvEntry[]))]
 [JsonSerializable(typeof(KvVersion[]))]
 [JsonSerializable(typeof(KvRollback))]

@@ -7,23 +7,35 @@ namespace Consul.Fast.Extensions;
 internal sealed class AgentSettings
 {
     private const string UnixScheme = "unix://";
+    private const string AddressForms = "host:port, an HTTP or HTTPS URL, or unix:///path";
+    private const string TimeoutRange = "positive and at most one day, such as 00:00:30";
+    private const string NoFlag = "it is neither true nor false";
 
     private readonly string? _token;
     private readonly string? _tokenFile;
 
-    /// <exception cref="InvalidOperationException">A setting is invalid.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// An option or variable is invalid. An invalid setting only causes a warning, because the section may be the application's own.
+    /// </exception>
     public AgentSettings(ConsulAgentOptions options, AgentVariables variables)
     {
-        Timeout = options.Timeout;
-        if (options.ExplicitTimeout is null && variables.GetSetting(nameof(options.Timeout)) is { } text)
-            Timeout = TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out TimeSpan configured) ? configured : TimeSpan.Zero;
-        if (Timeout <= TimeSpan.Zero || Timeout > TimeSpan.FromDays(1))
-            throw new InvalidOperationException("ConsulAgentOptions.Timeout must be positive and at most one day, such as 00:00:30.");
+        // The section's credentials must reach neither another agent than it names, nor that agent without the intended TLS.
+        const string WholeSection = ", so the rest of its section is ignored too";
+        bool usesSection = true;
+        if (GetOverride(options.Address, "CONSUL_HTTP_ADDR") is null)
+            usesSection = IsUsable(nameof(options.Address), IsAddress, $"it is not {AddressForms}{WholeSection}");
+        if (options.UseTls is null && variables.GetVariable("CONSUL_HTTP_SSL") is null)
+            usesSection &= IsUsable(nameof(options.UseTls), IsFlag, NoFlag + WholeSection);
+
+        Timeout = options.ExplicitTimeout
+            ?? ParseTimeout(GetUsable(nameof(options.Timeout), static text => ParseTimeout(text) is not null, $"it must be {TimeoutRange}"))
+            ?? options.Timeout;
+        if (!IsTimeout(Timeout)) throw new InvalidOperationException($"ConsulAgentOptions.Timeout must be {TimeoutRange}.");
         (string? Token, string? File)[] credentials =
         [
             (options.Token, options.TokenFile),
             (variables.GetVariable("CONSUL_HTTP_TOKEN"), variables.GetVariable("CONSUL_HTTP_TOKEN_FILE")),
-            (variables.GetSetting(nameof(options.Token)), variables.GetSetting(nameof(options.TokenFile))),
+            (GetSetting(nameof(options.Token)), GetSetting(nameof(options.TokenFile))),
         ];
         (_token, _tokenFile) = Array.Find(credentials, static each => !string.IsNullOrEmpty(each.Token + each.File));
         if (GetText(options.BasicAuth, nameof(options.BasicAuth), "CONSUL_HTTP_AUTH") is { } login)
@@ -35,25 +47,39 @@ internal sealed class AgentSettings
         ClientKeyFile = GetText(options.ClientKeyFile, nameof(options.ClientKeyFile), "CONSUL_CLIENT_KEY");
         TlsServerName = GetText(options.TlsServerName, nameof(options.TlsServerName), "CONSUL_TLS_SERVER_NAME");
         if (ClientCertificateFile is null != ClientKeyFile is null)
-            throw new InvalidOperationException("Set both the client certificate (CONSUL_CLIENT_CERT) and its key (CONSUL_CLIENT_KEY).");
+        {
+            const string Advice = "both the client certificate (CONSUL_CLIENT_CERT) and its key (CONSUL_CLIENT_KEY)";
+            string name = ClientKeyFile is null ? nameof(options.ClientCertificateFile) : nameof(options.ClientKeyFile);
+            if (GetSetting(name) != (ClientCertificateFile ?? ClientKeyFile)) throw new InvalidOperationException($"Set {Advice}.");
+            variables.ReportIgnored(name, $"set {Advice}");
+            ClientCertificateFile = ClientKeyFile = null;
+        }
 
         string address = GetText(options.Address, nameof(options.Address), "CONSUL_HTTP_ADDR") ?? "127.0.0.1:8500";
         if (address.StartsWith(UnixScheme, StringComparison.Ordinal)) (SocketPath, address) = (address[UnixScheme.Length..], "localhost");
-        bool usesTls = GetFlag(options.UseTls, nameof(options.UseTls), "CONSUL_HTTP_SSL") ?? false;
-        if (!address.Contains("://", StringComparison.Ordinal)) address = $"http://{address}";
-        if (usesTls && address.StartsWith("http:", StringComparison.OrdinalIgnoreCase)) address = address.Insert("http".Length, "s");
-        Address = ParseAddress(address);
 
-        string? GetText(string? option, string name, string variable) =>
-            !string.IsNullOrEmpty(option) ? option : variables.GetVariable(variable) ?? variables.GetSetting(name);
+        // The message omits the address, which might contain a token.
+        Address = ParseAddress(address, GetFlag(options.UseTls, nameof(options.UseTls), "CONSUL_HTTP_SSL") ?? false)
+            ?? throw new InvalidOperationException($"The agent's address (CONSUL_HTTP_ADDR) must be {AddressForms}.");
 
-        bool? GetFlag(bool? option, string name, string variable) => option ?? GetText(null, name, variable)?.ToUpperInvariant() switch
+        string? GetOverride(string? option, string variable) => string.IsNullOrEmpty(option) ? variables.GetVariable(variable) : option;
+
+        string? GetSetting(string name) => usesSection ? variables.GetSetting(name) : null;
+
+        string? GetText(string? option, string name, string variable) => GetOverride(option, variable) ?? GetSetting(name);
+
+        bool? GetFlag(bool? option, string name, string variable) => option ?? (variables.GetVariable(variable) is { } text
+            ? ParseFlag(text) ?? throw new InvalidOperationException($"{variable} must be true or false.")
+            : ParseFlag(GetUsable(name, IsFlag, NoFlag)));
+
+        string? GetUsable(string name, Func<string, bool> isValid, string why) => IsUsable(name, isValid, why) ? GetSetting(name) : null;
+
+        bool IsUsable(string name, Func<string, bool> isValid, string why)
         {
-            null => null,
-            "1" or "T" or "TRUE" => true,
-            "0" or "F" or "FALSE" => false,
-            _ => throw new InvalidOperationException($"{variable} must be true or false, as must Consul:{name}."),
-        };
+            if (GetSetting(name) is not { } text || isValid(text)) return true;
+            variables.ReportIgnored(name, why);
+            return false;
+        }
     }
 
     public Uri Address { get; }
@@ -111,12 +137,28 @@ internal sealed class AgentSettings
         }
     }
 
-    private static Uri ParseAddress(string address)
+    private static bool IsTimeout(TimeSpan timeout) => timeout > TimeSpan.Zero && timeout <= TimeSpan.FromDays(1);
+
+    private static TimeSpan? ParseTimeout(string? text) =>
+        TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out TimeSpan timeout) && IsTimeout(timeout) ? timeout : null;
+
+    private static bool IsFlag(string text) => ParseFlag(text) is not null;
+
+    private static bool? ParseFlag(string? text) => text?.ToUpperInvariant() switch
     {
-        // The message omits the address, which might contain a token.
+        "1" or "T" or "TRUE" => true,
+        "0" or "F" or "FALSE" => false,
+        _ => null,
+    };
+
+    private static bool IsAddress(string text) =>
+        text.StartsWith(UnixScheme, StringComparison.Ordinal) || ParseAddress(text, usesTls: false) is not null;
+
+    private static Uri? ParseAddress(string address, bool usesTls)
+    {
+        if (!address.Contains("://", StringComparison.Ordinal)) address = $"http://{address}";
+        if (usesTls && address.StartsWith("http:", StringComparison.OrdinalIgnoreCase)) address = address.Insert("http".Length, "s");
         return Uri.TryCreate(address, UriKind.Absolute, out Uri? uri) && uri is { Scheme: "http" or "https", UserInfo: "", Query: "" }
-            ? uri
-            : throw new InvalidOperationException(
-                "The agent's address (CONSUL_HTTP_ADDR or Consul:Address) must be host:port, an HTTP or HTTPS URL, or unix:///path.");
+            ? uri : null;
     }
 }

@@ -1,11 +1,15 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Extensions;
 
 /// <summary>Finds the settings that <see cref="ConsulAgentOptions"/> leaves open, in the configuration and the environment.</summary>
-internal sealed class AgentVariables(Func<string, string?> environment, IConfiguration? configuration = null)
+internal sealed class AgentVariables(Func<string, string?> environment, IConfiguration? configuration = null, ILogger? logger = null)
 {
     private const string Section = "Consul";
+
+    private readonly ConcurrentDictionary<string, bool> _ignored = new();
 
     /// <summary>Last first. Excludes the agent's own keys, whose writers must not be able to redirect the token.</summary>
     private readonly IConfigurationProvider[] _providers =
@@ -21,6 +25,12 @@ internal sealed class AgentVariables(Func<string, string?> environment, IConfigu
 
     /// <summary>Returns a setting such as <c>Consul:Address</c>.</summary>
     public string? GetSetting(string option) => Find(ConfigurationPath.Combine(Section, option));
+
+    /// <summary>Warns once about an unusable setting. The message omits the value, which might be a secret.</summary>
+    public void ReportIgnored(string option, string reason)
+    {
+        if (_ignored.TryAdd(option, true)) logger?.SettingIgnored(ConfigurationPath.Combine(Section, option), reason);
+    }
 
     private static string? NullIfEmpty(string? text) => string.IsNullOrEmpty(text) ? null : text;
 

@@ -58,4 +58,18 @@ internal static partial class Log
     [LoggerMessage(18, LogLevel.Warning, "The agent is on another host or network, so clients may not reach {ServiceId} at {Address}. "
         + "Set ConsulRegistrationOptions.Address, and Port if it is mapped.")]
     public static partial void AddressIsUncertain(this ILogger logger, string serviceId, string address);
+
+    [LoggerMessage(19, LogLevel.Warning, "The service instance {ServiceId} is registered at {Address}, which other hosts cannot reach. "
+        + "Listen on another address, or set ConsulRegistrationOptions.Address if that is intended.")]
+    public static partial void AddressIsLoopback(this ILogger logger, string serviceId, string address);
+
+    [LoggerMessage(20, LogLevel.Debug, "Cannot find out whether the cluster is confined to this host; retrying. {Cause}")]
+    public static partial void LeaderLookupFailed(this ILogger logger, string cause);
+
+    [LoggerMessage(21, LogLevel.Warning, "Ignoring the setting {Setting}: {Reason}.")]
+    public static partial void SettingIgnored(this ILogger logger, string setting, string reason);
+
+    [LoggerMessage(22, LogLevel.Warning, "The name {Name} resolves to a service in the catalog instead of through DNS. "
+        + "If it means a host, set ConsulDiscoveryOptions.ResolveDottedNames to false.")]
+    public static partial void DottedNameIsService(this ILogger logger, string name);
 }

@@ -25,7 +25,7 @@ internal sealed class ConsulKvConfigurationProvider : ConfigurationProvider, IDi
         _source = source;
         _prefix = source.Prefix.EndsWith('/') ? source.Prefix : source.Prefix + "/";
         _logger = source.LoggerFactory?.CreateLogger(Category) ?? new StandardErrorLogger(Category);
-        _agent = new AgentClient(() => source.Agent, source.TimeProvider, earlier);
+        _agent = new AgentClient(() => source.Agent, source.TimeProvider, earlier, _logger);
         _watch = new PrefixWatch(_agent, _prefix, source.ExpandJson, _logger, Replace);
         _watch.Start();
     }

@@ -15,6 +15,7 @@ internal sealed class ServiceWatch(AgentClient agent, string name, ConsulDiscove
     private readonly TimeProvider _time = agent.Time;
     private volatile Result _current = new([]);
     private volatile bool _hasHadInstances;
+    private bool _hasReplacedHost;
     private int _hasWarned;
     private long? _cacheTimedOutAt;
 
@@ -73,6 +74,12 @@ internal sealed class ServiceWatch(AgentClient agent, string name, ConsulDiscove
         Result previous = _current;
         if (HasResult && previous.Instances.SetEquals(_healthy.Values)) return;
         if (_healthy.Count == 0 && !IsProbablyHost) Logger.NoHealthyInstance(_name);
+        if (_healthy.Count > 0 && !_hasReplacedHost && IsHostName(_name))
+        {
+            _hasReplacedHost = true;
+            Logger.DottedNameIsService(_name);
+        }
+
         _current = new Result([.. _healthy.Values]);
         previous.Invalidate();
     }

@@ -27,6 +27,7 @@ internal sealed class ServiceRegistrar(
 
     private ServiceDefinition? _service;
     private Task _loop = Task.CompletedTask;
+    private Task? _loopbackCheck;
 
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
@@ -47,6 +48,7 @@ internal sealed class ServiceRegistrar(
         using CancellationTokenRegistration onCancellation = cancellationToken.Register(_aborted.Cancel);
         await _stopping.CancelAsync().ConfigureAwait(false);
         await _loop.ConfigureAwait(false);
+        if (_loopbackCheck is not null) await _loopbackCheck.ConfigureAwait(false);
         if (Interlocked.Exchange(ref _service, null) is not { } service) return;
         try
         {
@@ -92,6 +94,7 @@ internal sealed class ServiceRegistrar(
                 byte[] body = JsonSerializer.SerializeToUtf8Bytes(update, AgentJson.Default.CheckUpdate);
                 await PutAsync($"agent/check/update/{AgentClient.Escape(service.Check.Id)}", body, token).ConfigureAwait(false);
                 if (registers) logger.Registered(service.Id);
+                _loopbackCheck ??= WarnAboutLoopbackAsync(service);
                 (isRegistered, registeredToken, lastCause, failures) = (true, token, null, 0);
             }
             catch (Exception ex)
@@ -136,6 +139,35 @@ internal sealed class ServiceRegistrar(
 
         logger.AddressIsUncertain(service.Id, $"{service.Address ?? "the node's address"} and port {service.Port}");
         return service;
+    }
+
+    /// <summary>
+    /// A loopback listener suits only a cluster that is itself on loopback. The leader's address shows that, and needs no permission,
+    /// unlike the node's. Runs beside the updates of the check, which must not wait for a server.
+    /// </summary>
+    private async Task WarnAboutLoopbackAsync(ServiceDefinition service)
+    {
+        if (options.Address is not null || !IPAddress.TryParse(service.Address, out IPAddress? own) || !IPAddress.IsLoopback(own)) return;
+        CancellationToken stop = _stopping.Token;
+        while (!stop.IsCancellationRequested)
+        {
+            try
+            {
+                using var response = await agent.SendAsync(new AgentRequest(HttpMethod.Get, "status/leader"), stop).ConfigureAwait(false);
+                byte[] body = await response.Content.ReadAsByteArrayAsync(stop).ConfigureAwait(false);
+                if (IPEndPoint.TryParse(JsonSerializer.Deserialize(body, AgentJson.Default.String) ?? "", out IPEndPoint? leader))
+                {
+                    if (!IPAddress.IsLoopback(leader.Address)) logger.AddressIsLoopback(service.Id, service.Address);
+                    return;
+                }
+            }
+            catch (Exception ex)
+            {
+                if (!stop.IsCancellationRequested) logger.LeaderLookupFailed(ex.Message);
+            }
+
+            await Task.Delay(options.CheckInterval, agent.Time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
     }
 
     private async Task<CheckUpdate> CheckHealthAsync(string id)
