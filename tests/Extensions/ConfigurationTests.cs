@@ -198,6 +198,44 @@ public sealed class ConfigurationTests
     }
 
     [Fact]
+    public async Task Json_array_binds_as_a_list_and_other_brackets_stay_text()
+    {
+        await using TestAgent agent = await TestAgents.StartAsync();
+        await agent.PutAsync("kv/app/Hosts", """["a","b"]""");
+        await agent.PutAsync("kv/app/Shop/Routes", """ [{"Port":1}] // comment""");
+        await agent.PutAsync("kv/app/Format", "[{Level}] {Message}");
+        await agent.PutAsync("kv/app/Folder/", "[1]");
+        var log = new LogRecorder();
+        using ConfigurationManager settings = Load(agent, log, static source => source.ExpandJson = true);
+        Assert.Equal(["a", "b"], settings.GetSection("Hosts").Get<List<string>>());
+        Assert.Equal(("""["a","b"]""", "1", "[{Level}] {Message}"), (settings["Hosts"], settings["Shop:Routes:0:Port"], settings["Format"]));
+        Assert.False(settings.GetSection("Folder").Exists());
+
+        await agent.PutAsync("kv/app/Hosts", """["c",""");
+        await agent.PutAsync("kv/app/Format", "[::1]:80");
+        await Until.True(() => settings["Format"] == "[::1]:80");
+        Assert.Equal(("b", 1), (settings["Hosts:1"], log.Count("is not valid JSON")));
+
+        await agent.PutAsync("kv/app/Hosts", "[]");
+        await Until.True(() => settings.GetSection("Hosts").Get<string[]>() is null or []);
+    }
+
+    [Fact]
+    public async Task Application_with_its_own_Consul_section_starts()
+    {
+        await using TestAgent agent = await TestAgents.StartAsync();
+        LogRecorder sourceLog = new(), hostLog = new();
+        WebApplicationBuilder builder = WebApps.CreateBuilder(hostLog);
+        builder.Configuration.AddInMemoryCollection([new("CONSUL_HTTP_ADDR", agent.Address.OriginalString), new("Consul:Timeout", "30")]);
+        builder.Configuration.AddConsulKv("app/", source => source.LoggerFactory = sourceLog);
+        builder.Services.AddConsulRegistration("web");
+        await using WebApplication app = await builder.StartAsync();
+
+        await hostLog.WaitForAsync("Registered the service instance");
+        Assert.All([sourceLog, hostLog], static log => Assert.Equal(1, log.Count("Ignoring the setting Consul:Timeout")));
+    }
+
+    [Fact]
     public async Task Agent_comes_from_the_configuration_but_never_from_its_own_keys()
     {
         await using TestAgent agent = await TestAgents.StartAsync(new() { EnableAcls = true });

@@ -19,8 +19,8 @@ public sealed class ConsulKvConfigurationSource : IConfigurationSource
     public bool FailIfEmpty { get; set; }
 
     /// <summary>
-    /// Whether a value that is a JSON object provides settings as <c>appsettings.json</c> does. <see cref="Prefix"/> may then also name a
-    /// key, such as <c>shop/Production</c>.
+    /// Whether a value that is a JSON object or array provides settings as in <c>appsettings.json</c>. <see cref="Prefix"/> may then also
+    /// name a key with an object, such as <c>shop/Production</c>.
     /// </summary>
     public bool ExpandJson { get; set; }
 

@@ -55,26 +55,37 @@ internal sealed class PrefixWatch(
     {
         if (_published.GetValueOrDefault(key) == value && _settings[key] is [_, ..] unchanged) return unchanged;
         string section = key.Replace("/", ConfigurationPath.KeyDelimiter);
-        if (!expandsJson || (key.Length > 0 && !value.AsSpan().TrimStart().StartsWith("{"))) return [new(section, value)];
+        bool isArray = key.Length > 0 && value.AsSpan().TrimStart().StartsWith("[");
+        if (!expandsJson || (key.Length > 0 && !isArray && !value.AsSpan().TrimStart().StartsWith("{"))) return [new(section, value)];
         if (value.Length == 0) return [];
         try
         {
-            using var json = new MemoryStream(Encoding.UTF8.GetBytes(value));
-            return
-            [
-                .. from pair in new ConfigurationBuilder().AddJsonStream(json).Build().AsEnumerable()
-                   where pair.Value is not null
-                   select KeyValuePair.Create(key.Length == 0 ? pair.Key : ConfigurationPath.Combine(section, pair.Key), pair.Value),
-            ];
+            // The JSON provider reads only objects. An array also remains available as text.
+            return isArray
+                ? [new(section, value), .. Flatten(ReadJson($"{{\"items\":{value}\n}}").GetSection("items"), section)]
+                : [.. Flatten(ReadJson(value), section)];
         }
         catch (Exception ex) when (ex is JsonException or FormatException)
         {
+            // Text such as [::1]:80 also starts with a bracket, so it is an error only in a key that had elements.
+            if (isArray && _settings.GetValueOrDefault(key) is not [_, _, ..]) return [new(section, value)];
             string name = (prefix + key).TrimEnd('/');
             Logger.InvalidJson(name, ex.Message);
             if (!_settings.ContainsKey(key)) JsonError = $"The key {name} is not valid JSON. {ex.Message}";
             return _settings.GetValueOrDefault(key, []);
         }
     }
+
+    private static IConfigurationRoot ReadJson(string text)
+    {
+        using var json = new MemoryStream(Encoding.UTF8.GetBytes(text));
+        return new ConfigurationBuilder().AddJsonStream(json).Build();
+    }
+
+    private static IEnumerable<KeyValuePair<string, string?>> Flatten(IConfiguration json, string section) =>
+        from pair in json.AsEnumerable(makePathsRelative: true)
+        where pair.Value is not null
+        select KeyValuePair.Create(section.Length == 0 ? pair.Key : ConfigurationPath.Combine(section, pair.Key), pair.Value);
 
     private void Replace(KvEntry[] entries)
     {
