@@ -52,6 +52,7 @@ public sealed class OverloadTests : IDisposable
                 await Until.True(() => !rejections.IsEmpty, $"a rejection by {limiting[0].Name}", Deadline);
                 Assert.Equal("5", rejections.First().Headers["Retry-After"]);
                 Assert.StartsWith("too many expensive requests from this client", rejections.First().Text, StringComparison.Ordinal);
+                OverloadTableTests.AssertRow("floods the agent", rejections.First());
                 await Until.True(() => limiting[0].Output.Contains($"client=127.0.0.1 accessorID={accessor} "), "the log line", Deadline);
                 await Until.True(
                     async () => Array.IndexOf(await Task.WhenAll(limiting.Select(agent => IsQueuedAsync(agent, accessor))), true) >= 0,

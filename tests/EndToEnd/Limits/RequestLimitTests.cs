@@ -14,7 +14,7 @@ public sealed class RequestLimitTests
         Assert.Contains("limit_type=\"global/write\"", await MetricsAsync(server, "KVS.Apply"), StringComparison.Ordinal);
 
         await SetModeAsync(server, "permissive", "enforcing");
-        (await server.Api.Get("/v1/kv/a")).Expect(429);
+        OverloadTableTests.AssertRow("limits.request_limits", await server.Api.Get("/v1/kv/a"));
         (await server.Api.Put("/v1/kv/a", "2")).Expect(503);
         Task<AgentResponse> read = client.Api.Get("/v1/catalog/nodes"), write = client.Api.Put("/v1/session/create", """{"Node":"s1"}""");
         await MetricsAsync(server, "Catalog.ListNodes");

@@ -136,6 +136,7 @@ public sealed class RobustnessTests(RobustnessTests.WideAgent wide) : IClassFixt
 
             Assert.Equal("HTTP/1.1 429 Too Many Requests\r\nContent-Type: text/plain\r\nContent-Length: 81\r\nConnection: close\r\n\r\n"
                 + "Your IP is issuing too many concurrent connections, please rate limit your calls\n", response);
+            OverloadTableTests.AssertRow("limits.http_max_conns_per_client", response);
         }
         finally
         {

@@ -25,6 +25,7 @@ public sealed class AutopilotTests
         await Cluster.Sees(leader, other.Name, status: 4);
         await Cluster.Health(leader, other.Name, "critical");
         await Until.True(async () => (await leader.Api.Get(Health)).Status == 429, "a server is unhealthy");
+        OverloadTableTests.AssertRow(Health, await leader.Api.Get(Health));
         string id = (await ServerGroup.ConfigurationAsync(leader))[other.Name].GetProperty("ID").GetString()!;
         CommandResult removed = await group.Follower(leader).Run("operator", "raft", "remove-peer", $"-id={id}");
         Assert.Equal((0, $"Removed peer with id \"{id}\"\n"), (removed.Exit, removed.Out));
