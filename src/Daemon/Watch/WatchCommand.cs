@@ -26,9 +26,9 @@ internal sealed class WatchCommand : ClientCommand
         : base(ClientFlagSets.Server)
     {
         _type = Flags.String("type", "What to watch: checks, event, key, keyprefix, nodes, service or services.");
-        _key = Flags.String("key", "The key to watch. Only for -type=key.");
+        _key = Flags.String("key", "Watches this key. Only for -type=key.");
         _prefix = Flags.String("prefix", "Watches all keys that start with this text. Only for -type=keyprefix.");
-        _service = Flags.String("service", "The service to watch. Required for the type service, optional for checks.");
+        _service = Flags.String("service", "Watches this service. Required for the type service, optional for checks.");
         _tags = Flags.Strings("tag", "A tag that service instances must have. Only for -type=service. "
             + "May be repeated.");
         _passingOnly = Flags.String("passingonly", "Whether only instances that pass all checks are shown: `true|false`. "

@@ -61,7 +61,7 @@ public sealed class CommandDispatcherTests
     {
         CliRun run = await CliRun.Create(Words(line));
         Assert.Equal(1, run.Exit);
-        Assert.Contains("Subcommands:\n    delete      Removes", run.Error);
+        Assert.Contains("Subcommands:\n    delete      Deletes", run.Error);
     }
 
     /// <summary>The error is printed last so that it stays visible after a full screen of help text.</summary>

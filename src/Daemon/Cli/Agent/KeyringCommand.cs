@@ -32,7 +32,7 @@ internal sealed class KeyringCommand : ClientCommand
         _localOnly = Flags.Bool("local-only", "Queries only the local datacenter's pool. Requires -list.");
         _relayFactor = Flags.Int("relay-factor", "Number of random members that also relay each response, from 0 to 5.");
         _remove = Flags.String("remove", "Removes a key from all members. The primary key cannot be removed.");
-        _use = Flags.String("use", "Makes an installed key the primary key, which is used to encrypt messages.");
+        _use = Flags.String("use", "Makes an installed key the primary key, with which members encrypt.");
     }
 
     public override string Name => "keyring";

@@ -24,7 +24,8 @@ internal sealed class TlsCaCreateCommand : CertificateCommand
         _commonName = Flags.String("common-name", "The CA's common name. Defaults to Consul Agent CA plus the serial number.");
         _constraint = Flags.Bool("name-constraint", "Restrict the CA to signing for localhost and names under -domain. "
             + "This cannot be changed later. If the web UI is served under another name, add it with -additional-name-constraint.");
-        _constraints = Flags.Strings("additional-name-constraint", "A further domain for -name-constraint to permit. Repeat it for several.");
+        _constraints = Flags.Strings(
+            "additional-name-constraint", "Another domain that -name-constraint permits. Repeat it for several.");
     }
 
     public override string Name => "tls ca create";

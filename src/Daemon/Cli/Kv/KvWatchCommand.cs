@@ -25,7 +25,7 @@ internal sealed class KvWatchCommand : KvCommand
         _base64 = Flags.Bool("base64", "Base64 encode the values.");
         _index = Flags.UInt("index", "Print the changes after this index, instead of starting with the current contents.");
         _json = Flags.Bool("json", "Print each response of the HTTP API as one line of JSON.");
-        _recurse = Flags.Bool("recurse", "Watch all keys prefixed with the given path.");
+        _recurse = Flags.Bool("recurse", "Watches every key that starts with the argument.");
     }
 
     public override string Name => "kv watch";

@@ -45,13 +45,13 @@ internal sealed class LockCommand : ClientCommand
     protected override string Usage => """
         Usage: consul-fast lock [options] prefix child...
 
-          Acquires a lock or semaphore at a KV prefix, then runs a command while holding
+          Waits for the lock or semaphore under a KV prefix, and runs a command with
           it. If the lock is lost, or its session cannot be renewed for 15 seconds, the
           command's process group receives SIGTERM, followed by SIGKILL if it has not
           exited within 5 seconds. The exit code is then 1.
 
           If -n is greater than 1, up to that many commands can run concurrently. All
-          users of the prefix must use the same limit. The prefix must be writable.
+          users of the prefix must use the same limit. The token needs key:write there.
 
           The command receives CONSUL_LOCK_FENCING_TOKEN, a number that is greater than
           that of every holder whose command started before this lock was acquired.

@@ -28,16 +28,16 @@ internal sealed class OperatorAutopilotSetConfigCommand : OperatorCommand
     {
         _cleanupDeadServers = Setting(
             "cleanup-dead-servers",
-            "Whether dead servers are removed once new ones have been added. Must be one of `true|false`.",
+            "Whether dead servers are removed once new ones have been added: `true|false`.",
             false, AutopilotFlagParsers.Bool);
         _maxTrailingLogs = Setting(
-            "max-trailing-logs", "How many log entries a server may trail the leader by before it is considered unhealthy.",
+            "max-trailing-logs", "A server is unhealthy if it lacks more log entries than this.",
             0UL, AutopilotFlagParsers.UInt);
         _minQuorum = Setting(
             "min-quorum", "How many servers a cluster must have before autopilot may remove dead ones.", 0UL, AutopilotFlagParsers.UInt);
         _lastContactThreshold = Setting(
             "last-contact-threshold",
-            "How long a server may go without contact from the leader before it is considered unhealthy, such as `200ms`.",
+            "A server is unhealthy if it has not heard from the leader for this long, such as `200ms`.",
             0L, AutopilotFlagParsers.Duration);
         _serverStabilizationTime = Setting(
             "server-stabilization-time", "How long a server must be healthy before it is promoted to voter, such as `10s`.",
@@ -47,7 +47,7 @@ internal sealed class OperatorAutopilotSetConfigCommand : OperatorCommand
             "", FlagParsers.String);
         _disableUpgradeMigration = Setting(
             "disable-upgrade-migration",
-            "(Enterprise-only) Whether new servers are promoted without a migration. Must be one of `true|false`.",
+            "(Enterprise-only) Whether new servers are promoted without a migration: `true|false`.",
             false, AutopilotFlagParsers.Bool);
         _upgradeVersionTag = Setting(
             "upgrade-version-tag", "(Enterprise-only) The node_meta key that holds a server's version for upgrade migrations.",

@@ -14,7 +14,7 @@ internal static partial class KeyTable
         new("autopilot.last_contact_threshold", KeyType.Duration, Default: "200ms",
             Description: "How long a server can go without contact with the leader before it is considered unhealthy."),
         new("autopilot.max_trailing_logs", KeyType.Int, Default: 250,
-            Description: "How many log entries a server can trail the leader by before it is considered unhealthy. Must not be negative."),
+            Description: "A server is unhealthy if it lacks more log entries than this. Must not be negative."),
         new("autopilot.min_quorum", KeyType.Int, Default: 0,
             Description: "The number of servers below which Autopilot does not remove dead servers."),
         new("autopilot.redundancy_zone_tag", KeyType.String, KeyEffect.Enterprise),

@@ -153,7 +153,7 @@ internal static class KnownMetrics
         new(Gauge, "raft.fsm.halted", "Always 0, because a server stops at a log entry that it cannot apply", ServerOnly: true),
         new(Gauge, "raft.fsm.lastRestoreDuration", "Milliseconds taken by the last snapshot restore"),
         new(Gauge, "raft.last_index", "Index of the last log entry"),
-        new(Sample, "raft.leader.dispatchLog", "Milliseconds for the leader to write log entries to its disk", ServerOnly: true),
+        new(Sample, "raft.leader.dispatchLog", "Milliseconds that the leader needs to persist new entries", ServerOnly: true),
         new(Gauge, "raft.leader.dispatchNumLogs", "Log entries in the leader's last disk write", ServerOnly: true),
         new(Sample, "raft.leader.lastContact", "Milliseconds since the leader last had contact with each follower"),
         new(Gauge, "raft.leader.oldestLogAge", "Milliseconds since the oldest entry in the leader's log was written"),
