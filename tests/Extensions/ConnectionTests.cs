@@ -174,6 +174,25 @@ public sealed class ConnectionTests : IDisposable
             cause, (await Assert.ThrowsAsync<ConsulAgentException>(() => GetLeaderAsync(Options(change)))).Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(-8)]
+    [InlineData(8)]
+    public async Task Tls_rejects_a_certificate_that_is_not_current(int hoursAhead)
+    {
+        string ca = CreateCertificates("cas", "agent", hoursAhead);
+        IPAddress address = Loopback.PrivateAddress();
+        await using TestAgent agent = await TestAgents.StartAsync(new()
+        {
+            Config = $$"""
+                addresses { https = "{{address}}" } ports { https = 8501 }
+                cert_file = "{{GetPath("agent.pem")}}" key_file = "{{GetPath("agent.key")}}"
+                """,
+        });
+        var options = new ConsulAgentOptions { Address = $"https://{address}:8501", CaFile = ca, TlsServerName = "agent.test" };
+        ConsulAgentException error = await Assert.ThrowsAsync<ConsulAgentException>(() => GetLeaderAsync(options));
+        Assert.Contains("CN=agent is valid only from", error.Message, StringComparison.Ordinal);
+    }
+
     private static AgentSettings Resolve(ConsulAgentOptions options, string variables, string settings = "") => new(
         options,
         new AgentVariables(name => Split(variables).FirstOrDefault(pair => pair.Key == name).Value,
@@ -190,10 +209,10 @@ public sealed class ConnectionTests : IDisposable
     }
 
     /// <summary>Writes a CA into its own folder, and a certificate and key for <c>NAME.test</c>. Returns the CA's file.</summary>
-    private string CreateCertificates(string caFolder, string name)
+    private string CreateCertificates(string caFolder, string name, int hoursAhead = 0)
     {
         using ECDsa caKey = ECDsa.Create(ECCurve.NamedCurves.nistP256), key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        (DateTimeOffset from, DateTimeOffset to) = (DateTimeOffset.UtcNow.AddHours(-1), DateTimeOffset.UtcNow.AddHours(1));
+        (DateTimeOffset from, DateTimeOffset to) = (DateTimeOffset.UtcNow.AddHours(hoursAhead - 1), DateTimeOffset.UtcNow.AddHours(hoursAhead + 1));
         var caRequest = new CertificateRequest($"CN={name} CA", caKey, HashAlgorithmName.SHA256);
         caRequest.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority());
         using X509Certificate2 ca = caRequest.CreateSelfSigned(from, to);

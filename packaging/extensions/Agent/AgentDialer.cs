@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
@@ -43,21 +44,51 @@ internal static class AgentDialer
             options.RemoteCertificateValidationCallback = static (_, _, _, _) => true;
 #pragma warning restore CA5359
         }
-        else if ((settings.CaFile ?? settings.CaPath) is { } location)
+        else
         {
-            options.CertificateChainPolicy = new X509ChainPolicy
-            {
-                TrustMode = X509ChainTrustMode.CustomRootTrust,
-                RevocationMode = X509RevocationMode.NoCheck,
-            };
-            X509Certificate2Collection roots = options.CertificateChainPolicy.CustomTrustStore;
-            foreach (string file in settings.CaFile is null ? Directory.GetFiles(location) : [location]) roots.ImportFromPemFile(file);
-            if (roots.Count == 0) throw new CryptographicException($"{location} contains no CA certificate in PEM format.");
+            options.CertificateChainPolicy = CreateChainPolicy(settings);
+            options.RemoteCertificateValidationCallback = VerifyCertificate;
         }
 
         if (settings is { ClientCertificateFile: { } certificate, ClientKeyFile: { } key })
             options.ClientCertificateContext = LoadClientCertificate(certificate, key);
         return options;
+    }
+
+    private static X509ChainPolicy CreateChainPolicy(AgentSettings settings)
+    {
+        // On Linux, .NET's check of the dates depends on the time zone (dotnet/runtime issue 109039). VerifyCertificate replaces it.
+        var policy = new X509ChainPolicy
+        {
+            RevocationMode = X509RevocationMode.NoCheck,
+            VerificationFlags = X509VerificationFlags.IgnoreNotTimeValid,
+        };
+        if ((settings.CaFile ?? settings.CaPath) is not { } location) return policy;
+        policy.TrustMode = X509ChainTrustMode.CustomRootTrust;
+        X509Certificate2Collection roots = policy.CustomTrustStore;
+        foreach (string file in settings.CaFile is null ? Directory.GetFiles(location) : [location]) roots.ImportFromPemFile(file);
+        return roots.Count > 0 ? policy : throw new CryptographicException($"{location} contains no CA certificate in PEM format.");
+    }
+
+    /// <exception cref="AuthenticationException">The certificate is rejected. Returning false would hide the reason.</exception>
+    private static bool VerifyCertificate(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
+    {
+        if (chain is null) return false;
+        if (errors != SslPolicyErrors.None)
+        {
+            IEnumerable<string> details = chain.ChainStatus.Select(static status => $", {status.Status}");
+            throw new AuthenticationException($"The agent's certificate chain is invalid: {errors}{string.Concat(details)}.");
+        }
+
+        DateTime now = DateTime.UtcNow;
+        foreach (X509Certificate2 link in chain.ChainElements.Select(static element => element.Certificate))
+        {
+            (DateTime start, DateTime end) = (link.NotBefore.ToUniversalTime(), link.NotAfter.ToUniversalTime());
+            if (now < start || now > end)
+                throw new AuthenticationException($"The certificate {link.Subject} is valid only from {start:u} to {end:u}.");
+        }
+
+        return true;
     }
 
     private static SslStreamCertificateContext LoadClientCertificate(string certificateFile, string keyFile)
