@@ -49,5 +49,5 @@ internal static class RpcBytes
     public static byte[] SnapshotRequest(byte operation) => [0x82, .. Text("Datacenter"), .. Text("dc1"), .. Text("Op"), operation];
 
     /// <summary>Encodes a msgpack fixstr.</summary>
-    private static byte[] Text(string text) => [(byte)(0xa0 + text.Length), .. Encoding.ASCII.GetBytes(text)];
+    public static byte[] Text(string text) => [(byte)(0xa0 + text.Length), .. Encoding.ASCII.GetBytes(text)];
 }

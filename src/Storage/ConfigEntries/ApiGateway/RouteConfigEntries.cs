@@ -101,6 +101,7 @@ public sealed record HttpRouteService
 {
     public string Name { get; init; } = "";
 
+    [Field(Default = 1)]
     public long Weight { get; init; }
 
     public HttpRouteFilters Filters { get; init; } = new();

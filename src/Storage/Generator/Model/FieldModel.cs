@@ -17,6 +17,9 @@ internal sealed record FieldModel(string Member, string Key, TypeModel Type, Fie
     /// <summary>The protobuf field number; 0 if the field is not encoded in protobuf, which includes all inlined fields.</summary>
     public int Number => Part.Length == 0 ? Options.Number : 0;
 
+    /// <summary>The expression for the field's value if the input lacks its key.</summary>
+    public string Default => Options.Default == 0 ? Type.Default : $"{Options.Default}";
+
     /// <summary>The member path as a single identifier.</summary>
     public string Identifier => Member.Replace(".", "");
 

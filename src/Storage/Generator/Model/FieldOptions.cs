@@ -28,8 +28,9 @@ internal enum FieldFlags
 /// <param name="FileKey">The key in configuration files; empty for the name in snake case.</param>
 /// <param name="Level">The state level that the field needs when it is set.</param>
 /// <param name="Feature">The name of a field with a level in error messages; empty to derive it from the key.</param>
+/// <param name="Default">The value of an integer that is missing from msgpack or a config entry.</param>
 internal sealed record FieldOptions(
-    FieldFlags Flags, string GoType, EquatableList<string> Aliases, int Number, string FileKey, int Level, string Feature)
+    FieldFlags Flags, string GoType, EquatableList<string> Aliases, int Number, string FileKey, int Level, string Feature, int Default)
 {
     public bool Has(FieldFlags flag) => (Flags & flag) != 0;
 }

@@ -39,7 +39,7 @@ internal static class Attributes
         return new FieldOptions(
             flags, Named(attribute, "GoType").Value as string ?? "", new EquatableList<string>(names), Number(attribute, "Number"),
             Named(attribute, "FileKey").Value as string ?? "", Number(attribute, "Level"),
-            Named(attribute, "Feature").Value as string ?? "");
+            Named(attribute, "Feature").Value as string ?? "", Number(attribute, "Default"));
     }
 
     /// <summary>Returns the names of the options set to true.</summary>

@@ -37,7 +37,7 @@ internal static class CodecCode
     /// <param name="other">Statements that read the value of an unknown <c>_key</c>.</param>
     public static void AddFields(CodeText code, FieldModel[] sorted, params string[] other)
     {
-        foreach (FieldModel field in sorted) code.Line($"{field.Type.Name} {field.Local} = {field.Type.Default};");
+        foreach (FieldModel field in sorted) code.Line($"{field.Type.Name} {field.Local} = {field.Default};");
         string keys = string.Concat(sorted.Select(static field => $"\\u{field.Key.Length:x4}{field.Key}"));
         code.Line($"var _keys = new KeyOrder(\"{keys}\"u8);");
         code.Open("for (int _left = reader.EnterMap(); _left > 0 && !reader.Failed; _left--)");

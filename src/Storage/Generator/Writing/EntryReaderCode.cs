@@ -33,6 +33,7 @@ internal static class EntryReaderCode
             { IsNullable: true } when field.IsDuration => $"fields.DurationNsIfSet({names})",
             _ when field.IsDuration => $"fields.DurationNs({names})",
             { Shape: Shape.Int64, IsNullable: true } => $"fields.IntIfSet({names})",
+            { Shape: Shape.Int64 } when field.Options.Default != 0 => $"fields.IntIfSet({names}) ?? {field.Default}",
             { Shape: Shape.Int64 } => $"fields.Int({names})",
             { Shape: Shape.UInt64 } => $"fields.UInt({names}{goType})",
             { Shape: Shape.Bytes } => $"fields.Bytes({names})",

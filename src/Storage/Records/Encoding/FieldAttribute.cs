@@ -58,6 +58,9 @@ public sealed class FieldAttribute(string? name = null) : Attribute
     /// <summary>The field only describes its record. If the cluster cannot reach its level, the write succeeds without it.</summary>
     public bool Describes { get; set; }
 
+    /// <summary>The value of a config entry's <c>long</c> field that is missing from its text or msgpack. An explicit 0 stays 0.</summary>
+    public int Default { get; set; }
+
     /// <summary>The protobuf field number. Fields without a number are not encoded in protobuf.</summary>
     public int Number { get; set; }
 
