@@ -8,6 +8,12 @@ namespace Consul.Fast.Interop.Tests;
 /// <summary>Performs a rolling upgrade from an earlier version while clients write.</summary>
 public sealed class UpgradeTests
 {
+    /// <summary>The last commit in <c>.ci/releases.txt</c>.</summary>
+    internal const string NewestRelease = "c8cdda15";
+
+    /// <summary>The highest state level of <see cref="NewestRelease"/>.</summary>
+    internal const int NewestLevel = 4;
+
     private const string Config = """
         {"gossip_lan":{"gossip_interval":"20ms","probe_interval":"200ms","probe_timeout":"100ms","suspicion_mult":2},
         "performance":{"raft_multiplier":1},"retry_interval":"200ms","autopilot":{"server_stabilization_time":"1s"}}
@@ -22,11 +28,12 @@ public sealed class UpgradeTests
     [InlineData("f12deffd", 0)]
     [InlineData("f12deffd", 1)]
     [InlineData("f12deffd", 2)]
+    [InlineData("318918bd", 3)]
     public Task Older_releases_upgrade_in_the_same_way(string release, int level) =>
         Rolling_upgrade_loses_no_acknowledged_writes_and_can_be_rolled_back(release, level);
 
     [PeerTheory(EarlierVersion.Name)]
-    [InlineData("318918bd", 3)]
+    [InlineData(NewestRelease, NewestLevel)]
     public async Task Rolling_upgrade_loses_no_acknowledged_writes_and_can_be_rolled_back(string release, int level)
     {
         List<Agent> servers = [];

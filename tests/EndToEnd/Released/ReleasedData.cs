@@ -10,6 +10,9 @@ namespace Consul.Fast.EndToEnd.Tests.Released;
 internal sealed class ReleasedData
 {
     public const string Level0 = "f12deffd/level0", Level1 = "f12deffd/level1", Level2 = "f12deffd", Level3 = "318918bd";
+    public const string Level4 = "c8cdda15";
+
+    private const string DefaultAddress = "127.0.39.1", TokenFile = "cluster/admin/management.token";
 
     /// <summary>The agent's own services and checks return to the catalog shortly after startup.</summary>
     private static readonly TimeSpan s_deadline = TimeSpan.FromSeconds(20);
@@ -28,7 +31,8 @@ internal sealed class ReleasedData
     }
 
     /// <summary>The management token; empty if the archive has no ACLs.</summary>
-    public string Token => File.Exists(GetPath("config.json")) ? (string)Read("config.json")["acl"]!["tokens"]!["master"]! : "";
+    public string Token => File.Exists(GetPath(TokenFile)) ? File.ReadAllText(GetPath(TokenFile)).Trim()
+        : File.Exists(GetPath("config.json")) ? (string)Read("config.json")["acl"]!["tokens"]!["master"]! : "";
 
     public string GetPath(string name) => Path.Combine(_folder, name);
 
@@ -36,7 +40,7 @@ internal sealed class ReleasedData
 
     /// <summary>Starts a server with the archive's configuration.</summary>
     /// <param name="directory">The data directory, beside which the configuration is stored; <c>data</c> is the stored one.</param>
-    public Task<Agent> StartAsync(string directory, string address = "127.0.39.1")
+    public Task<Agent> StartAsync(string directory, string address = DefaultAddress, params string[] flags)
     {
         string config = Path.Combine(Path.GetDirectoryName(GetPath(directory))!, "config.json");
         return Agent.StartAsync(new AgentOptions
@@ -44,20 +48,26 @@ internal sealed class ReleasedData
             Server = false,
             DataDir = GetPath(directory),
             Config = File.Exists(config) ? File.ReadAllText(config) : null,
-            Flags = ["-server", "-bootstrap-expect=1", "-node=s1", $"-bind={address}", "-client=127.0.0.1", $"-data-dir={GetPath(directory)}"],
+            Flags =
+            [
+                "-server", "-bootstrap-expect=1", "-node=s1", $"-bind={address}", "-client=127.0.0.1", $"-data-dir={GetPath(directory)}",
+                .. flags,
+            ],
         });
     }
 
     /// <summary>Starts an empty server, and restores the archive's snapshot into it.</summary>
-    public async Task<Agent> RestoreAsync()
+    public async Task<Agent> RestoreAsync(string address = DefaultAddress, params string[] flags)
     {
-        Agent agent = await StartAsync("new");
+        Agent agent = await StartAsync("new", address, flags);
         try
         {
             await Until.True(async () => (await GetAsync(agent, "/v1/acl/token/self")).Status == 200, "ACLs are ready");
             AgentResponse restore = await agent.Api.Put(
                 $"/v1/snapshot?token={Token}", await File.ReadAllBytesAsync(GetPath("snapshot.snap")));
-            Assert.Equal((200, ""), (restore.Status, restore.Text));
+            string warnings = restore.Expect(200).Text;
+            if (Read("facts.json").ContainsKey("/v1/peerings")) Assert.Contains("peerings are paused", warnings, StringComparison.Ordinal);
+            else Assert.Equal("", warnings);
             return agent;
         }
         catch

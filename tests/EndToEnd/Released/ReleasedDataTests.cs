@@ -7,12 +7,14 @@ namespace Consul.Fast.EndToEnd.Tests.Released;
 /// <summary>Data written by a released version loads completely.</summary>
 public sealed class ReleasedDataTests
 {
-    public static TheoryData<string> WithAcls => ["35de41bc", ReleasedData.Level0, ReleasedData.Level1, ReleasedData.Level2, ReleasedData.Level3];
+    public static TheoryData<string> WithAcls =>
+    [
+        "35de41bc", ReleasedData.Level0, ReleasedData.Level1, ReleasedData.Level2, ReleasedData.Level3,
+        "c8cdda15/level0", "c8cdda15/level1", "c8cdda15/level2", "c8cdda15/level3", ReleasedData.Level4,
+    ];
 
     [Theory]
     [InlineData("f527340")]
-    [InlineData("318918bd/peering/east")]
-    [InlineData("318918bd/peering/west")]
     [MemberData(nameof(WithAcls))]
     public async Task Data_directory_gives_the_recorded_responses(string release)
     {

@@ -48,10 +48,13 @@ public sealed class ReleasedLevelTests
         Assert.Equal(2, (await data.GetAsync(agent, "/v1/operator/raft/configuration")).Json.GetProperty("StateLevel").GetInt32());
     }
 
-    [Fact]
-    public async Task Level_1_state_still_works()
+    [Theory]
+    [InlineData(ReleasedData.Level1)]
+    [InlineData("c8cdda15/level1")]
+    [InlineData(ReleasedData.Level4)]
+    public async Task Level_1_state_still_works(string release)
     {
-        var data = new ReleasedData(ReleasedData.Level1);
+        var data = new ReleasedData(release);
         using Agent agent = await data.StartAsync("data");
         (await data.PutAsync(agent, "/v1/catalog/register", Proxy)).Expect(200);
         string address = (await data.GetAsync(agent, "/v1/catalog/service/extra-proxy")).Json[0]
@@ -69,12 +72,15 @@ public sealed class ReleasedLevelTests
     }
 
     [Theory]
-    [InlineData("data", 2)]
-    [InlineData("data", 3)]
-    [InlineData("snapshot", 2)]
-    public async Task Level_2_state_still_works(string source, int level)
+    [InlineData(ReleasedData.Level2, "data", 2)]
+    [InlineData(ReleasedData.Level2, "data", 3)]
+    [InlineData(ReleasedData.Level2, "snapshot", 2)]
+    [InlineData("c8cdda15/level2", "data", 2)]
+    [InlineData(ReleasedData.Level4, "data", 4)]
+    [InlineData(ReleasedData.Level4, "snapshot", 4)]
+    public async Task Level_2_state_still_works(string release, string source, int level)
     {
-        var data = new ReleasedData(ReleasedData.Level2);
+        var data = new ReleasedData(release);
         using Agent agent = source == "data" ? await data.StartAsync("data") : await data.RestoreAsync();
         (await data.GetAsync(agent, "/v1/kv/expiring")).Expect(200);
         (await data.PutAsync(agent, $"/v1/operator/raft/state-level?level={level}")).Expect(200);
@@ -86,12 +92,36 @@ public sealed class ReleasedLevelTests
             (await data.PutAsync(agent, path, body + " ", key)).Expect(422);
         }
 
-        (await data.PutAsync(agent, "/v1/kv-rollback/history-snapshot/tree/?recurse&at=95")).Expect(200);
+        string beforeDelete = data.Read("facts.json")
+            .Single(static fact => fact.Key.StartsWith("/v1/kv-history/history-snapshot/tree/", StringComparison.Ordinal)).Key;
+        (await data.PutAsync(agent, beforeDelete.Replace("kv-history", "kv-rollback", StringComparison.Ordinal))).Expect(200);
         AgentResponse restored = (await data.GetAsync(agent, "/v1/kv/history-snapshot/tree/ttl")).Expect(200);
         Assert.Equal("8760h0m0s", restored.Json[0].GetProperty("TTL").GetString());
         AgentResponse history = await data.GetAsync(agent, "/v1/kv-history/history-snapshot/tree/ttl");
         Assert.Equal(restored.Json[0].GetProperty("ModifyIndex").GetUInt64(), history.Json[0].GetProperty("Index").GetUInt64());
         Assert.Equal(level, (await data.GetAsync(agent, "/v1/operator/raft/configuration")).Json.GetProperty("StateLevel").GetInt32());
+    }
+
+    [Theory]
+    [InlineData("c8cdda15/level3", "data")]
+    [InlineData(ReleasedData.Level4, "data")]
+    [InlineData(ReleasedData.Level4, "snapshot")]
+    public async Task State_of_levels_3_and_4_still_works(string release, string source)
+    {
+        var data = new ReleasedData(release);
+        JsonObject requests = data.Read("level3.json");
+        using Agent agent = source == "data" ? await data.StartAsync("data") : await data.RestoreAsync();
+        JsonElement changes = (await data.GetAsync(agent, (string)requests[source]!)).Expect(200).Json;
+        Assert.Equal(source == "snapshot", changes.GetProperty("Resync").GetBoolean());
+        if (source == "data") Assert.Equal(2, changes.GetProperty("Commits").GetArrayLength());
+        // A transaction that ran again would fail its check-and-set with status 409.
+        foreach (string key in source == "data" ? ["large-snapshot", "large-log"] : (string[])["large-snapshot"])
+            (await data.PutAsync(agent, "/v1/txn", (string)requests[key]!, key)).Expect(500);
+
+        if (release != ReleasedData.Level4) return;
+        if (source == "snapshot") (await data.PutAsync(agent, "/v1/agent/token/dns", $$"""{"Token":"{{data.Token}}"}""")).Expect(200);
+        DnsMessage response = await DnsClient.QueryAsync(agent.DnsPort, "ports-snapshot.service.metrics.port.consul", "SRV");
+        Assert.Equal(["9090"], response.Answers.Select(static record => record.Split(' ')[^2]).Distinct());
     }
 
     [Fact]
@@ -117,10 +147,12 @@ public sealed class ReleasedLevelTests
         }
     }
 
-    [Fact]
-    public async Task Replication_continues_from_its_stored_position()
+    [Theory]
+    [InlineData("f12deffd/replication")]
+    [InlineData("c8cdda15/replication")]
+    public async Task Replication_continues_from_its_stored_position(string release)
     {
-        var data = new ReleasedData("f12deffd/replication");
+        var data = new ReleasedData(release);
         using Agent source = await data.StartAsync("dc1/data", "127.0.39.2");
         using Agent copy = await data.StartAsync("dc2/data", "127.0.39.3");
         (await copy.Api.Put($"/v1/agent/join/127.0.39.2:{source.WanPort}?wan=1")).Expect(200);
