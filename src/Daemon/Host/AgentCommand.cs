@@ -115,6 +115,7 @@ internal sealed class AgentCommand : ICommand
                 running.Config, logging, metrics, () => Reread(running, Load(servers?.Source), logger), TimeProvider.System)
             {
                 ConfigFiles = [.. new EnvironmentSource(environment.Variables).ConfigFiles(), .. _flags.ConfigFiles],
+                ReadRestartConfig = () => Load(servers?.Source).Config,
                 AutoConfig = servers,
                 StopExitCode = stopExitCode,
                 Runtime = RuntimeDirectory.Find(context.Environment, logger),

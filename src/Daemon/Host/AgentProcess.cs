@@ -189,6 +189,8 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
 
     public Task LeaveAsync() => _leave.Value;
 
+    public void DeferLeave() => _pools.DeferredLeave.Record();
+
     async Task<string?> IAgentControl.LeaveAsync()
     {
         await LeaveAsync();

@@ -23,6 +23,9 @@ internal sealed record AgentProcessContext(
     /// <summary>Decorates a server's Raft log on disk, so that tests can slow it down.</summary>
     public Func<ILogStore, ILogStore>? WrapLog { get; init; }
 
+    /// <summary>Like <see cref="ReadConfig"/>, but returns the new values of all keys except the node ID.</summary>
+    public Func<AgentConfig> ReadRestartConfig { get; init; } = ReadConfig;
+
     /// <summary>Files and directories that the configuration is read from.</summary>
     public IReadOnlyList<string> ConfigFiles { get; init; } = [];
 

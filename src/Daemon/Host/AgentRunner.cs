@@ -1,6 +1,9 @@
 using System.Runtime.InteropServices;
 using System.Threading.Channels;
 using Consul.Fast.Daemon.Agent.Memory;
+using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Files;
+using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Net.Platform;
 using Microsoft.Extensions.Logging;
 
@@ -58,12 +61,40 @@ internal sealed class AgentRunner(
             return null;
         }
 
-        // The agent is about to be restarted. Leaving would deregister its services and release its locks.
-        if (signal == ProcessSignals.UserTwo) return Cli.ExitCode.Success;
+        if (signal == ProcessSignals.UserTwo) return await StopForRestartAsync();
         bool graceful = signal == PosixSignal.SIGINT ? !context.Config.Node.SkipLeaveOnInterrupt : context.Config.Node.LeaveOnTerminate;
         if (graceful) return await LeaveAsync();
         _logger.GracefulShutdownDisabled();
         return context.StopExitCode;
+    }
+
+    /// <summary>Leaves only if the agent will not return as the same member, because a leave removes its services and locks.</summary>
+    private async Task<int> StopForRestartAsync()
+    {
+        if (context.Config.Node.LeaveOnTerminate && await ReturnsAsAnotherMemberAsync())
+        {
+            PoolLog.LeavingAfterChange(_logger);
+            return await LeaveAsync();
+        }
+
+        // Only the next start can see changed flags and environment variables.
+        process.DeferLeave();
+        return Cli.ExitCode.Success;
+    }
+
+    private async Task<bool> ReturnsAsAnotherMemberAsync()
+    {
+        try
+        {
+            AgentConfig next = await ConfigFileQueue.Shared.RunAsync(context.ReadRestartConfig);
+            return DeferredLeave.ComputeFingerprint(next) != DeferredLeave.ComputeFingerprint(context.Config);
+        }
+        catch (ConfigException ex)
+        {
+            // The files may have settings that only the next version knows.
+            _logger.RestartConfigUnreadable(ex.Message);
+            return false;
+        }
     }
 
     private async Task ReloadAsync()

@@ -24,4 +24,7 @@ internal interface IAgentProcess : IAsyncDisposable
 
     /// <summary>Leaves the cluster gracefully. The agent keeps running until it is disposed.</summary>
     Task LeaveAsync();
+
+    /// <summary>Prepares a stop for a restart; see <see cref="Pools.DeferredLeave"/>.</summary>
+    void DeferLeave();
 }

@@ -66,6 +66,9 @@ internal static partial class LogLifecycle
     [LoggerMessage(5011, LogLevel.Error, "Reload config failed: error={Error}")]
     public static partial void ReloadFailed(this ILogger logger, string error);
 
+    [LoggerMessage(5727, LogLevel.Warning, "stopping without a leave, because the next configuration is unreadable: error={Error}")]
+    public static partial void RestartConfigUnreadable(this ILogger logger, string error);
+
     [LoggerMessage(5012, LogLevel.Information, "Exit code: code={Code}")]
     public static partial void ExitCode(this ILogger logger, int code);
 

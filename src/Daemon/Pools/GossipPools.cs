@@ -56,6 +56,7 @@ internal sealed class GossipPools : IAsyncDisposable
         LanEvents.MemberChanged += change => ConfirmKey(change, _lan);
         LastServers = new LastKnownServers(config, _lan, _border, _logger);
         LanEvents.MemberChanged += LastServers.OnMemberEvent;
+        DeferredLeave = new DeferredLeave(config, _logger);
         if (!config.Server.Enabled || config.Addresses.SerfWanBind is null) return;
         _wan = new LocalPool(LocalMember.CreateWan(config, self), _wanKeys?.Keys, wanBorder);
         _flooder = new WanFlooder(_lan, _wan, config.Node.Datacenter, time, _logger);
@@ -74,6 +75,8 @@ internal sealed class GossipPools : IAsyncDisposable
     public ClusterIdentity Cluster { get; }
 
     public LastKnownServers LastServers { get; }
+
+    public DeferredLeave DeferredLeave { get; }
 
     public PoolEvents LanEvents { get; }
 
@@ -263,6 +266,7 @@ internal sealed class GossipPools : IAsyncDisposable
 
         await Cluster.Known.Flushed;
         await LastServers.Flushed;
+        await DeferredLeave.Flushed;
         if (_unconfirmedKey is not null) await _unconfirmedKey.Flushed;
     }
 
@@ -276,12 +280,27 @@ internal sealed class GossipPools : IAsyncDisposable
         try
         {
             if (options.SnapshotPath is { } path) Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-            return (await pool.StartAsync(options with { Network = Network }, logger)).Port;
+            options = options with { Network = Network };
+            if (pool == _lan) await CompleteDeferredLeaveAsync(options);
+            return (await pool.StartAsync(options, logger)).Port;
         }
         catch (IOException ex)
         {
             string role = _config.Server.Enabled ? "server" : "client";
             throw new IOException($"Failed to start Consul {role}: Failed to start {what}: {ex.Message}", ex);
+        }
+    }
+
+    private async Task CompleteDeferredLeaveAsync(GossipNodeOptions options)
+    {
+        try
+        {
+            FormerPool? former = File.Exists(options.SnapshotPath) ? new(options with { Keyring = _lanKeys?.Keys }, _lanLogger) : null;
+            await DeferredLeave.CompleteAsync(former, LocalMember.Create(_config), LastServers.HasNewJoinList);
+        }
+        catch (Exception ex) when (ex is IOException or ArgumentException or UnauthorizedAccessException)
+        {
+            throw new IOException(PoolErrors.ForStart(options, ex), ex);
         }
     }
 

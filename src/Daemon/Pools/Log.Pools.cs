@@ -86,6 +86,16 @@ internal static partial class PoolLog
     [LoggerMessage(5723, LogLevel.Error, "failed to save the known cluster IDs: path={Path} error={Error}")]
     public static partial void KnownClustersNotSaved(ILogger logger, string path, string error);
 
+    [LoggerMessage(5724, LogLevel.Information, "leaving the cluster, because the agent restarts with another identity or join list")]
+    public static partial void LeavingAfterChange(ILogger logger);
+
+    [LoggerMessage(5725, LogLevel.Warning,
+        "the previous cluster was not notified of the leave; if it lists this agent as failed, run \"consul-fast force-leave\" there")]
+    public static partial void LeaveNotAnnounced(ILogger logger);
+
+    [LoggerMessage(5726, LogLevel.Error, "failed to save the settings for the next start: path={Path} error={Error}")]
+    public static partial void DeferredLeaveNotSaved(ILogger logger, string path, string error);
+
     [LoggerMessage(5750, LogLevel.Error, "Failed to check servers: error={Error}")]
     public static partial void ServersUnclear(ILogger logger, string error);
 

@@ -211,6 +211,8 @@ public sealed class AgentRunnerTests : IDisposable
 
         public Task<string?> ReloadAsync() => Task.FromResult(++Reloads == 1 ? null : "bad");
 
+        public void DeferLeave() => throw new NotSupportedException();
+
         public Task LeaveAsync()
         {
             Left = true;

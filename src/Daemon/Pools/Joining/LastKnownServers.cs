@@ -39,6 +39,9 @@ internal sealed class LastKnownServers
     /// <inheritdoc cref="LineFile.Flushed"/>
     public Task Flushed => _file.Flushed;
 
+    /// <summary>Whether <c>retry_join</c> has changed since the servers were persisted.</summary>
+    public bool HasNewJoinList => _lines is [string hash, ..] && hash != _joinHash;
+
     private IEnumerable<Member> OtherServers => _lan.Members.Servers.Where(server => server.Name != _lan.Local.Name);
 
     /// <summary>Handles a LAN member event. Does not block.</summary>
@@ -63,7 +66,7 @@ internal sealed class LastKnownServers
     /// <returns>The number of servers that were joined.</returns>
     public async Task<int> JoinAsync(JoinAttempt rejoin, CancellationToken cancellation)
     {
-        if (_lines is not [string hash, string cluster, .. string[] addresses] || hash != _joinHash) return 0;
+        if (_lines is not [_, string cluster, .. string[] addresses] || HasNewJoinList) return 0;
         if (OtherServers.Any(static server => server.Status == MemberStatus.Alive)) return 0;
         _border.RequiredCluster = cluster;
         try

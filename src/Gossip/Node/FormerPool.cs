@@ -1,0 +1,95 @@
+using System.Net;
+using Consul.Fast.Gossip.Membership;
+using Consul.Fast.Net.Timers;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Consul.Fast.Gossip.Node;
+
+/// <summary>A pool's members, as the member at <paramref name="Source"/> reported them.</summary>
+public sealed record PoolListing(IPEndPoint Source, IReadOnlyList<Member> Members);
+
+/// <summary>
+/// The pool in the Serf snapshot of a node that stopped without leaving. It can be inspected and left before the node starts again. The
+/// methods throw the exceptions of <see cref="GossipNode.StartAsync"/>.
+/// </summary>
+/// <param name="options">The options with which the node is about to start, including a snapshot path.</param>
+public sealed class FormerPool(GossipNodeOptions options, ILogger logger)
+{
+    private const int SourcesMax = 3;
+    private static readonly TimeSpan s_pullTimeout = TimeSpan.FromSeconds(5);
+
+    /// <summary>Returns the other members' addresses in the snapshot; none if the node has left.</summary>
+    public async Task<IPEndPoint[]> ReadAddressesAsync()
+    {
+        await using Snapshot snapshot = OpenSnapshot();
+        return [.. snapshot.Previous.Where(node => node.Key != options.Name).Select(static node => node.Value)];
+    }
+
+    /// <summary>Fetches the members without revealing this node. Returns null if none of a few random sources responds.</summary>
+    public async Task<PoolListing?> ListAsync(IEnumerable<IPEndPoint> sources)
+    {
+        using var timeout = new TimeoutSource(s_pullTimeout, options.Network.Time, CancellationToken.None);
+        PoolListing?[] listings = await Task.WhenAll(sources.Shuffle().Take(SourcesMax).Select(async source =>
+        {
+            PoolListing? listing = await PullAsync(source, timeout.Token);
+            if (listing is not null) await timeout.CancelAsync();
+            return listing;
+        }));
+        return Array.Find(listings, static listing => listing is not null);
+    }
+
+    /// <summary>Joins the pool as the member that this node was, and leaves it. Returns whether the leave was broadcast.</summary>
+    /// <remarks>A member that may still run at another address is left alone, because this host could be its clone.</remarks>
+    public async Task<bool> AnnounceLeaveAsync(Member former, IPEndPoint through)
+    {
+        ArgumentNullException.ThrowIfNull(former);
+        var address = new IPEndPoint(former.Address, former.Port);
+        if (!address.Equals(options.Advertise ?? options.Bind) && await MayBeRunningAsync(address)) return false;
+        await using GossipNode node = await GossipNode.StartAsync(
+            options with { Name = former.Name, Advertise = address, Tags = former.Tags, Admission = null, SnapshotPath = null }, logger);
+        return (await node.JoinAsync([new JoinAddress(through)])).Joined > 0 && await node.LeaveAsync();
+    }
+
+    /// <summary>Records a leave in the snapshot, so that the node does not rejoin the pool.</summary>
+    public async Task RecordLeaveAsync()
+    {
+        await using Snapshot snapshot = OpenSnapshot();
+        await snapshot.LeaveAsync();
+    }
+
+    private Snapshot OpenSnapshot() => Snapshot.Open(options.SnapshotPath!, rejoinAfterLeave: false, logger, options.Network.Time);
+
+    private async Task<bool> MayBeRunningAsync(IPEndPoint address)
+    {
+        using var timeout = new TimeoutSource(s_pullTimeout, options.Network.Time, CancellationToken.None);
+        return await PullAsync(address, timeout.Token) is not null || timeout.Token.IsCancellationRequested;
+    }
+
+    /// <summary>Returns null after a failure or a cancellation.</summary>
+    private async Task<PoolListing?> PullAsync(IPEndPoint source, CancellationToken cancellation)
+    {
+        var observer = new MergeObserver();
+        // On its usual port, the node would respond to the pool's members with its new identity.
+        await using GossipNode node = await GossipNode.StartAsync(
+            options with { Bind = new IPEndPoint(options.Bind.Address, 0), Admission = observer, SnapshotPath = null },
+            NullLogger.Instance);
+        Task pull = node.JoinAsync([new JoinAddress(source, PullsFirst: true)]);
+        await pull.WaitAsync(cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return observer.Members is { } members ? new PoolListing(source, members) : null;
+    }
+
+    /// <summary>Records the members of a pool and rejects the merge, which ends a join before it sends the local state.</summary>
+    private sealed class MergeObserver : IPoolAdmission
+    {
+        public IReadOnlyList<Member>? Members { get; private set; }
+
+        public bool Admits(Member candidate) => true;
+
+        public bool AdmitsMerge(IReadOnlyList<Member> members)
+        {
+            Members = members;
+            return false;
+        }
+    }
+}
