@@ -6,9 +6,10 @@ namespace Consul.Fast.Tests.Harness;
 internal sealed record CommandResult(int Exit, string Out, string Error)
 {
     public static async Task<CommandResult> Create(
-        string[] words, Dictionary<string, string>? environment = null, string? folder = null, TimeSpan? deadline = null)
+        string[] words, Dictionary<string, string>? environment = null, string? folder = null, TimeSpan? deadline = null,
+        string? program = null)
     {
-        var start = new ProcessStartInfo(ProgramFile.FullPath, words)
+        var start = new ProcessStartInfo(program ?? ProgramFile.FullPath, words)
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,

@@ -11,6 +11,13 @@ internal static class BootstrapText
 {
     private const int FirstLevelWithSetting = 3;
 
+    private const string ResumePeerings = """
+
+        # Set this to false in a rehearsal, which would otherwise take over the peerings of the running cluster.
+        restore_resumes_peerings = true
+
+        """;
+
     /// <summary>Formats the file of the first servers of the primary datacenter.</summary>
     public static string FormatPrimary(string managementToken, IReadOnlyList<NewHost> hosts) =>
         FormatNew(hosts.Count(static host => host.IsVoter), StateFeature.SupportedLevel) + $$"""
@@ -44,13 +51,11 @@ internal static class BootstrapText
         """ + (level >= FirstLevelWithSetting ? FormatLevel(level) : "");
 
     /// <summary>Formats the file of servers that start from a snapshot. They count only servers with the same snapshot as peers.</summary>
-    public static string FormatRebuild(int voters) => FormatExpect(voters) + $"""
+    /// <remarks>After a rollback, an earlier release reads this file, so it has only the settings that the snapshot needs.</remarks>
+    public static string FormatRebuild(int voters, bool hasPeerings) => FormatExpect(voters) + $"""
         restore = "{ConfigDirectoryPaths.Prefix}{HostDirectory.SnapshotFile}"
 
-        # Set this to false in a rehearsal, which would otherwise take over the peerings of the running cluster.
-        restore_resumes_peerings = true
-
-        """;
+        """ + (hasPeerings ? ResumePeerings : "");
 
     private static string FormatExpect(int voters) => $"""
         # This file lets empty servers form a new cluster. Delete it from the servers once they have a leader.

@@ -60,10 +60,13 @@ internal sealed class InitRebuildCommand : HostFilesCommand
             UsesNewestApi = voters.All(static voter => voter.ApiVersion == ApiVersion.V121.Name),
         };
         using ClusterCa ca = ClusterCa.Read(directory.Admin);
-        await using FileStream snapshot =
+        (FileStream file, SnapshotOrigin origin) =
             await OpenSnapshotAsync(arguments[^1], lost.Name, ListSecrets(directory, existing), context.Cancellation);
+        await using FileStream snapshot = file;
         await CheckIsDownAsync(directory, lost, local, servers);
-        CreateFiles(directory, config, servers, voters, ca, snapshot).Write();
+        NewFiles files = CreateFiles(directory, config, servers, voters, ca, snapshot);
+        directory.AddBootstrapFiles(files, servers, BootstrapText.FormatRebuild(servers.Length, origin.HasPeerings));
+        files.Write();
 
         context.Out.WriteLine($"Created the files to rebuild datacenter {lost.Name}. The servers need empty data directories:");
         PrintHosts(directory, servers, context.Out);
@@ -86,18 +89,16 @@ internal sealed class InitRebuildCommand : HostFilesCommand
     ];
 
     /// <summary>Opens the snapshot, and verifies its checksums and its <see cref="SnapshotOrigin"/>.</summary>
-    private static async Task<FileStream> OpenSnapshotAsync(
+    private static async Task<(FileStream File, SnapshotOrigin Origin)> OpenSnapshotAsync(
         string path, string datacenter, string[] secrets, CancellationToken cancellation)
     {
         try
         {
-            await using (FileStream archive = File.OpenRead(path))
-            {
-                using ReadSnapshot snapshot = await SnapshotArchive.ReadAsync(archive, Path.GetTempPath(), cancellation);
-                new SnapshotOrigin(snapshot.State).Check(datacenter, secrets);
-            }
-
-            return File.OpenRead(path);
+            await using FileStream archive = File.OpenRead(path);
+            using ReadSnapshot snapshot = await SnapshotArchive.ReadAsync(archive, Path.GetTempPath(), cancellation);
+            var origin = new SnapshotOrigin(snapshot.State);
+            origin.Check(datacenter, secrets);
+            return (File.OpenRead(path), origin);
         }
         catch (Exception ex) when (ex is InvalidDataException or SnapshotFileException)
         {
@@ -154,7 +155,6 @@ internal sealed class InitRebuildCommand : HostFilesCommand
             files.AddCopy(Path.Combine(location, HostDirectory.SnapshotFile), snapshot);
         }
 
-        directory.AddBootstrapFiles(files, servers, BootstrapText.FormatRebuild(servers.Length));
         return files;
     }
 }

@@ -13,6 +13,9 @@ internal sealed class SnapshotOrigin
     /// <exception cref="InvalidDataException">The state cannot be restored.</exception>
     public SnapshotOrigin(Stream state) => _ = ScratchState.Restore(state, Observe);
 
+    /// <summary>Whether the cluster had peerings, which a restore pauses by default.</summary>
+    public bool HasPeerings { get; private set; }
+
     /// <param name="secrets">The tokens that the cluster's directory has, or has had.</param>
     /// <exception cref="CommandException">The snapshot is from another datacenter or cluster.</exception>
     public void Check(string datacenter, IEnumerable<string> secrets)
@@ -32,5 +35,6 @@ internal sealed class SnapshotOrigin
     {
         if (record is RegisterRequest { Service.Service: "consul", Datacenter: { Length: > 0 } name }) _datacenters.Add(name);
         else if (record is AclToken { SecretId: not AclToken.AnonymousSecret } token) _secrets.Add(token.SecretId);
+        else if (record is ClusterPeering) HasPeerings = true;
     }
 }
