@@ -16,6 +16,7 @@ public sealed class LeaderTests(ITestOutputHelper output)
     private static readonly TimeSpan s_electionMax = TimeSpan.FromSeconds(2.5);
 
     [LabFact]
+    [Trait("Suite", "Timed")]
     public async Task Killed_leader_has_a_successor_within_two_and_a_half_seconds()
     {
         var journal = new TestJournal(output, "leader-killed");
@@ -44,6 +45,7 @@ public sealed class LeaderTests(ITestOutputHelper output)
     }
 
     [LabFact]
+    [Trait("Suite", "Timed")]
     public async Task Restarted_followers_cause_no_election()
     {
         var journal = new TestJournal(output, "follower-restarted");

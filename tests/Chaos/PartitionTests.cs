@@ -44,6 +44,7 @@ public sealed class PartitionTests(ITestOutputHelper output)
 
     /// <summary>The follower receives no heartbeats, but the other servers still know the leader.</summary>
     [LabFact]
+    [Trait("Suite", "Timed")]
     public Task Follower_that_misses_heartbeats_causes_no_election() => With(3, "deaf-follower", async (cluster, load, leader) =>
     {
         // In Consul the follower keeps starting elections, and each one forces the leader to step down.

@@ -16,6 +16,7 @@ public sealed class CompareTests
 
     /// <summary>The pool exceeds the backlog of pool events, and a tenth of it the leader's batch of node updates.</summary>
     [CompareFact]
+    [Trait("Suite", "Timed")]
     public async Task Agents_in_a_large_pool_find_their_servers_and_the_catalog_follows_the_members()
     {
         string output = await CompareAsync("datacenter", "--members=5000");

@@ -4,7 +4,6 @@ using Consul.Fast.Tests.Harness;
 namespace Consul.Fast.EndToEnd.Tests;
 
 /// <summary>Tests agent startup and startup errors.</summary>
-[Collection(nameof(TimedTests))]
 [Trait("Platform", "uses sockets")]
 public sealed class StartTests
 {
@@ -12,10 +11,11 @@ public sealed class StartTests
     private static readonly TimeSpan s_builtLimit = TimeSpan.FromSeconds(5);
 
     [Fact]
+    [Trait("Suite", "Timed")]
     public async Task Single_server_becomes_leader_within_its_time_budget()
     {
         TimeSpan limit = ProgramFile.IsPublished ? s_publishedLimit : s_builtLimit, best = TimeSpan.MaxValue;
-        // The fastest start is the one that other processes have disturbed least. Other suites can occupy every core for minutes.
+        // The fastest start is the one that other processes have disturbed least.
         for (var total = Stopwatch.StartNew(); best >= limit && total.Elapsed < TimeSpan.FromMinutes(5);)
         {
             var watch = Stopwatch.StartNew();

@@ -4,7 +4,6 @@ using Consul.Fast.Tests.Harness;
 namespace Consul.Fast.EndToEnd.Tests;
 
 /// <summary>Tests behaviors that existing Consul clients rely on, one per test.</summary>
-[Collection(nameof(TimedTests))]
 public sealed class ClientTrapTests(SharedAgent shared) : IClassFixture<SharedAgent>
 {
     private readonly Api _api = shared.Agent.Api;

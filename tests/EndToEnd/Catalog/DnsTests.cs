@@ -66,6 +66,7 @@ public sealed class DnsTests(SharedAgent shared) : IClassFixture<SharedAgent>
 
     /// <summary>Sends more queries than the agent and the kernel can queue. Later queries must be answered normally.</summary>
     [Fact]
+    [Trait("Suite", "Timed")]
     public async Task Agent_recovers_after_a_query_flood()
     {
         using var flood = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);

@@ -32,6 +32,7 @@ public sealed class ChildGroupTests : IAsyncLifetime
     /// <summary>One test for three holders, because each takes 20 seconds.</summary>
     [Fact]
     [Trait("LinuxOnly", "needs the watchdog and the kill switch")]
+    [Trait("Suite", "Timed")]
     public async Task Holder_that_cannot_renew_its_session_kills_its_job()
     {
         const string ignoreSigterm = "trap '' TERM;";

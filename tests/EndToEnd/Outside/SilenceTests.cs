@@ -7,7 +7,6 @@ namespace Consul.Fast.EndToEnd.Tests.Outside;
 /// Makes all of an agent's external dependencies slow, unresponsive, refusing and healthy again, and pauses one other server. Reads and
 /// writes are unaffected, the leader does not change, and the agent still shuts down on request.
 /// </summary>
-[Collection(nameof(TimedTests))]
 public sealed class SilenceTests : IAsyncLifetime, IDisposable
 {
     private const int NamedChecks = 40;
@@ -51,6 +50,7 @@ public sealed class SilenceTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Suite", "Timed")]
     public async Task Unresponsive_dependencies_do_not_stall_requests()
     {
         await Until.True(ChecksPassAsync, "all checks of services that work pass");

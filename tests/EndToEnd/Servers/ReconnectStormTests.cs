@@ -16,6 +16,7 @@ public sealed class ReconnectStormTests
     private const int HandshakeSeconds = 180;
 
     [Fact]
+    [Trait("Suite", "Timed")]
     public async Task The_leader_keeps_its_term_commits_writes_and_serves_every_agent()
     {
         using var ca = new TestCa();

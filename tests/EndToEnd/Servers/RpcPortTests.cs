@@ -9,7 +9,6 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Consul.Fast.EndToEnd.Tests;
 
 /// <summary>Tests what a running agent's RPC port accepts and rejects, and that misbehaving peers do not affect others.</summary>
-[Collection(nameof(TimedTests))]
 [Trait("Platform", "uses sockets")]
 public sealed class RpcPortTests(RpcPortTests.PortAgent shared) : IClassFixture<RpcPortTests.PortAgent>
 {
@@ -57,12 +56,14 @@ public sealed class RpcPortTests(RpcPortTests.PortAgent shared) : IClassFixture<
     }
 
     [Fact]
+    [Trait("Suite", "Timed")]
     public async Task Handshake_timeout_closes_only_connections_that_sent_no_mode_byte()
     {
-        await using RpcPeer served = await ConnectAsync(RpcBytes.Multiplexed);
-        await using RpcPeer plain = await ConnectAsync(RpcBytes.Plain);
+        using Agent agent = await Agent.StartAsync(new AgentOptions { Config = """{"limits":{"rpc_handshake_timeout":"400ms"}}""" });
+        await using RpcPeer served = await RpcPeer.ConnectAsync(agent.ServerPort, RpcBytes.Multiplexed);
+        await using RpcPeer plain = await RpcPeer.ConnectAsync(agent.ServerPort, RpcBytes.Plain);
         var watch = Stopwatch.StartNew();
-        await using RpcPeer silent = await ConnectAsync();
+        await using RpcPeer silent = await RpcPeer.ConnectAsync(agent.ServerPort);
         await silent.ExpectSilentEndAsync();
         Assert.True(watch.Elapsed > s_handshake / 2, $"closed after {watch.Elapsed.TotalMilliseconds:F0} ms");
         await served.PingAsync();
@@ -157,6 +158,7 @@ public sealed class RpcPortTests(RpcPortTests.PortAgent shared) : IClassFixture<
     }
 
     [Fact]
+    [Trait("Suite", "Timed")]
     public async Task Stream_flood_uses_little_memory_and_does_not_stall_other_peers()
     {
         using Agent agent = await Agent.StartAsync();
@@ -271,13 +273,13 @@ public sealed class RpcPortTests(RpcPortTests.PortAgent shared) : IClassFixture<
         }
     }
 
-    /// <summary>An agent with a short handshake timeout and no per-client connection limit.</summary>
+    /// <summary>An agent with no per-client connection limit.</summary>
     public sealed class PortAgent : IAsyncLifetime
     {
         internal Agent Agent { get; private set; } = null!;
 
         public async Task InitializeAsync() => Agent = await Agent.StartAsync(
-            new AgentOptions { Config = """{"limits":{"rpc_handshake_timeout":"400ms","rpc_max_conns_per_client":0}}""" });
+            new AgentOptions { Config = """{"limits":{"rpc_max_conns_per_client":0}}""" });
 
         public Task DisposeAsync()
         {

@@ -3,7 +3,6 @@ using Consul.Fast.Tests.Harness;
 namespace Consul.Fast.EndToEnd.Tests;
 
 /// <summary>Tests the leave and snapshot commands on clusters of several servers.</summary>
-[Collection(nameof(TimedTests))]
 public sealed class ServerClusterTests
 {
     [Fact]

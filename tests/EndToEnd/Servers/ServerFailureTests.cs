@@ -4,13 +4,13 @@ using Consul.Fast.Tests.Harness;
 namespace Consul.Fast.EndToEnd.Tests;
 
 /// <summary>Tests reads through a client agent while servers hang or die. Gossip is too slow here to remove the failed servers.</summary>
-[Collection(nameof(TimedTests))]
 public sealed class ServerFailureTests
 {
     private const string SlowGossip = """-hcl=gossip_lan { probe_interval = "1h" }""";
     private const string Web = """{"Node":"n1","Address":"10.0.0.1","Service":{"Service":"web","Port":80}}""";
 
     [Fact]
+    [Trait("Suite", "Timed")]
     public async Task Lookups_and_stale_reads_take_under_a_second_while_a_follower_hangs()
     {
         using var cluster = new Cluster();
