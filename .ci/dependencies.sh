@@ -53,6 +53,15 @@ install_peers() {
     npm ci --prefix artifacts/node --ignore-scripts --no-audit --no-fund
 }
 
+# The path must be absolute, because the tests run in other directories.
+require_consul() {
+    local program=${CONSUL_FAST_PEER_CONSUL:-} version=
+    [[ $program != /* ]] || version=$("$program" version)
+    [[ $version == "Consul v1.10."* && $version != *Consul.Fast* ]] && return 0
+    echo "CONSUL_FAST_PEER_CONSUL is \"$program\"; set it to the absolute path of a Consul 1.10 binary"
+    return 1
+}
+
 # Prints VARIABLE=PATH for each installed peer that the environment does not already name.
 list_peers() {
     local variable path

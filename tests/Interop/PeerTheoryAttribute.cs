@@ -1,3 +1,6 @@
+using Xunit.Abstractions;
+using Xunit.Sdk;
+
 namespace Consul.Fast.Interop.Tests;
 
 /// <summary>
@@ -5,7 +8,8 @@ namespace Consul.Fast.Interop.Tests;
 /// <c>CONSUL_FAST_REQUIRE_PEERS=1</c> is set, in which case it runs and fails.
 /// </summary>
 [AttributeUsage(AttributeTargets.Method)]
-public sealed class PeerTheoryAttribute : TheoryAttribute
+[TraitDiscoverer(PeerTraitDiscoverer.TypeName, PeerTraitDiscoverer.AssemblyName)]
+public sealed class PeerTheoryAttribute : TheoryAttribute, ITraitAttribute
 {
     public PeerTheoryAttribute(string peer)
     {
@@ -18,7 +22,8 @@ public sealed class PeerTheoryAttribute : TheoryAttribute
 
 /// <summary>Marks a fact that needs a third-party program. Skipped under the same conditions as <c>PeerTheoryAttribute</c>.</summary>
 [AttributeUsage(AttributeTargets.Method)]
-public sealed class PeerFactAttribute : FactAttribute
+[TraitDiscoverer(PeerTraitDiscoverer.TypeName, PeerTraitDiscoverer.AssemblyName)]
+public sealed class PeerFactAttribute : FactAttribute, ITraitAttribute
 {
     public PeerFactAttribute(string peer)
     {
@@ -27,4 +32,14 @@ public sealed class PeerFactAttribute : FactAttribute
     }
 
     public string Peer { get; }
+}
+
+/// <summary>Gives a test that needs a third-party program the trait <c>Peer=NAME</c>, by which a suite can select it.</summary>
+public sealed class PeerTraitDiscoverer : ITraitDiscoverer
+{
+    internal const string AssemblyName = "Consul.Fast.Interop.Tests";
+    internal const string TypeName = $"{AssemblyName}.{nameof(PeerTraitDiscoverer)}";
+
+    public IEnumerable<KeyValuePair<string, string>> GetTraits(IAttributeInfo traitAttribute) =>
+        [new("Peer", traitAttribute.GetNamedArgument<string>(nameof(PeerFactAttribute.Peer)))];
 }

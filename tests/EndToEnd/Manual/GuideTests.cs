@@ -54,6 +54,7 @@ public sealed class GuideTests(ITestOutputHelper log)
     }
 
     [GuideFact(needsConsul: true)]
+    [Trait("Peer", "consul")]
     public async Task Migration_guide_works_as_printed()
     {
         string? failure = await RunGuidesAsync([MigrationGuide], GuideFactAttribute.Consul);
