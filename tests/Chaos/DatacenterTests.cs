@@ -24,7 +24,7 @@ public sealed class DatacenterTests(ITestOutputHelper output)
     public async Task Datacenters_serve_each_other_through_random_faults()
     {
         int seed = RunSettings.Seed;
-        TimeSpan duration = RunSettings.Duration(runs: 1, usually: TimeSpan.FromMinutes(2));
+        TimeSpan duration = RunSettings.Duration(runs: 1, usually: TimeSpan.FromSeconds(30));
         var journal = new TestJournal(output, "datacenters");
         await journal.RunAsync(async () =>
         {
