@@ -76,19 +76,46 @@ CONSUL_FAST_PEER_RELEASES releases
 PEERS
 }
 
+# compile_release COMMIT ARCHIVE: compiles outside the checkout, away from its build settings.
+compile_release() (
+    source=$(mktemp -d) || exit 1
+    trap 'rm -rf "$source"' EXIT
+    git archive "$1" | tar -x -C "$source" &&
+        dotnet build "$source/src/Daemon" -c Release -v quiet -clp:NoSummary -p:RunAnalyzers=false &&
+        tar -czf "$2" -C "$source/src/Daemon/bin/Release/net10.0" .
+)
+
+# store_in_cache FILE DESTINATION: a concurrent reader sees either the whole file or none.
+store_in_cache() (
+    mkdir -p "${2%/*}" && partial=$(mktemp "$2.XXXXXX") || exit 1
+    trap 'rm -f "$partial"' EXIT
+    cp "$1" "$partial" && mv -fT "$partial" "$2"
+)
+
+# install_release COMMIT: unpacks the cached build. Compiles the commit if that archive is missing or damaged.
+install_release() (
+    key=$(git rev-parse "$1")-$(uname -m)-$(dotnet --version) || exit 1
+    cached=${XDG_CACHE_HOME:-~/.cache}/consul-fast/releases/$key.tar.gz
+    mkdir -p artifacts/releases && staging=$(mktemp -d artifacts/release.XXXXXX) || exit 1
+    trap 'rm -rf "$staging"' EXIT
+    archive=$staging/build.tar.gz
+    if [ -f "$cached" ] && cp "$cached" "$archive" && gzip --test "$archive"; then
+        echo "$1: using $cached"
+    else
+        compile_release "$1" "$archive" || exit 1
+        store_in_cache "$archive" "$cached" || echo "cannot write $cached: the next clone compiles $1 again"
+    fi
+    mkdir "$staging/build" && tar -xzf "$archive" --no-same-owner -C "$staging/build" || exit 1
+    # A concurrent run may have finished first.
+    mv -T "$staging/build" "artifacts/releases/$1" || [ -d "artifacts/releases/$1" ]
+)
+
 # build_releases COMMIT...: creates artifacts/releases/COMMIT/consul-fast, for rolling upgrades.
 build_releases() {
-    local commit source status
+    local commit
     for commit; do
         [ ! -d "artifacts/releases/$commit" ] || continue
         git cat-file -e "$commit" 2>/dev/null || { echo "the git history lacks $commit: the rolling upgrades are skipped"; return 0; }
-        # Outside the checkout, away from its build settings.
-        source=$(mktemp -d)
-        git archive "$commit" | tar -x -C "$source" &&
-            dotnet build "$source/src/Daemon" -c Release -v quiet -clp:NoSummary -p:RunAnalyzers=false &&
-            mkdir -p artifacts/releases && mv "$source/src/Daemon/bin/Release/net10.0" "artifacts/releases/$commit"
-        status=$?
-        rm -rf "$source"
-        [ $status -eq 0 ] || return 1
+        install_release "$commit" || return 1
     done
 }
