@@ -6,13 +6,26 @@ failed=0
 failures=
 background_job=
 background_log=
+# The cost of each step, and the TRX files of each suite.
+readonly results=$PWD/artifacts/results/$(date -u +%Y%m%dT%H%M%S)
+
+# Prints the CPU seconds that the whole machine has used since it started.
+read_machine_cpu() {
+    awk -v ticks="$(getconf CLK_TCK)" '$1 == "cpu" { printf "%.0f\n", ($2 + $3 + $4 + $7 + $8) / ticks }' /proc/stat
+}
+readonly initial_machine_cpu=$(read_machine_cpu)
+
+# measure TITLE COMMAND...: the command is a program, or a function of tasks.sh.
+measure() {
+    mkdir -p "$results" && .ci/measure "$results/steps.tsv" "$1" bash -uo pipefail -c '. .ci/tasks.sh && "$@"' .ci/run "${@:2}"
+}
 
 # Prints a step's title, output and duration, and returns its status.
 run_timed() {
     local title=$1 begin=$SECONDS
     shift
     echo "=== $title"
-    if "$@"; then
+    if measure "$title" "$@"; then
         echo "--- $title: ok, $((SECONDS - begin)) s"
     else
         echo "--- $title: FAILED, $((SECONDS - begin)) s"
@@ -49,16 +62,16 @@ await_step() {
     count_result $status
 }
 
-# run_tests RUNS COMMAND...: adds up the summary lines of that many test runs.
+# run_tests SUITE RUNS COMMAND...: adds up the summary lines of that many test runs.
 run_tests() {
-    local expected=$1 log status counts begin=$SECONDS
-    shift
+    local suite=$1 expected=$2 log status counts begin=$SECONDS
+    shift 2
     log=$(mktemp)
     echo "=== $*"
-    "$@" 2>&1 | tee "$log"
+    CONSUL_FAST_TEST_RESULTS=$results/$suite measure "suite $suite" "$@" 2>&1 | tee "$log"
     status=${PIPESTATUS[0]}
-    counts=$(sed -nE 's/^(Passed|Failed|Skipped)! +- Failed: +([0-9]+), Passed: +([0-9]+),.*/\2 \3/p' "$log" \
-        | awk '{ failed += $1; passed += $2; runs++ } END { print failed + 0, passed + 0, runs + 0 }')
+    counts=$(sed -nE 's/^(Passed|Failed|Skipped)! +- Failed: +([0-9]+), Passed: +([0-9]+), Skipped: +([0-9]+),.*/\2 \3 \4/p' "$log" \
+        | awk '{ failed += $1; passed += $2; skipped += $3; runs++ } END { print failed + 0, passed + 0, runs + 0, skipped + 0 }')
     grep -qE '^  Failed ' "$log" && failures+=$'\n'$(grep -E -A 20 '^  Failed ' "$log" | cut -c 1-300)
     rm -f "$log"
     set -- $counts
@@ -69,11 +82,12 @@ run_tests() {
         echo "--- only $3 of $expected test runs gave a result"
         failed=$((failed + 1))
     fi
-    echo "--- $2 passed, $1 failed, $((SECONDS - begin)) s"
+    echo "--- $2 passed, $1 failed, $4 skipped, $((SECONDS - begin)) s"
 }
 
 finish() {
     await_step
+    .ci/report "$results" $(($(read_machine_cpu) - initial_machine_cpu)) || failed=$((failed + 1))
     [ -z "$failures" ] || printf '=== failed tests%s\n' "$failures"
     echo "total: $SECONDS s"
     echo "$passed passed, $failed failed"

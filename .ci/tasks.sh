@@ -1,0 +1,44 @@
+# The functions that a step of .ci/run can call. Each step sources this file in its own shell, from the root of the checkout.
+. .ci/dependencies.sh
+
+readonly runtime="linux-$(uname -m | sed -e s/x86_64/x64/ -e s/aarch64/arm64/)"
+readonly binary=artifacts/publish/consul-fast
+readonly size_limit=$((48 * 1024 * 1024))
+
+# Style rules are errors of the build; what it does not see is white space.
+check_sources() {
+    local status=0
+    dotnet format whitespace --folder . --verify-no-changes --exclude artifacts || status=1
+    .ci/lint || status=1
+    return $status
+}
+
+build() {
+    dotnet build Consul.Fast.sln -c Release -v quiet -clp:NoSummary
+}
+
+build_with_analyzers() {
+    CI=true build
+}
+
+# Compiler and trimming warnings are errors in every build.
+publish() {
+    rm -rf artifacts/publish
+    install_debian $compiler_packages && dotnet publish src/Daemon -c Release -r "$runtime" -o artifacts/publish -v quiet -clp:NoSummary
+}
+
+check_size() {
+    local size
+    size=$(stat -c %s $binary) || return 1
+    echo "$binary: $size bytes, limit $size_limit"
+    [ "$size" -le $size_limit ]
+}
+
+# prepare_suites COMMIT...
+prepare_suites() {
+    install_peers && build_releases "$@"
+}
+
+test_systemd() {
+    install_debian systemd procps && .ci/systemd
+}
