@@ -13,18 +13,20 @@ check_sources() {
     return $status
 }
 
+# build [PROJECT]
 build() {
-    dotnet build Consul.Fast.sln -c Release -v quiet -clp:NoSummary
+    dotnet build "${1:-Consul.Fast.sln}" -c Release -v quiet -clp:NoSummary
 }
 
 build_with_analyzers() {
     CI=true build
 }
 
-# Compiler and trimming warnings are errors in every build.
+# Must follow a build, whose assembly it reuses. Compiler and trimming warnings are errors.
 publish() {
     rm -rf artifacts/publish
-    install_debian $compiler_packages && dotnet publish src/Daemon -c Release -r "$runtime" -o artifacts/publish -v quiet -clp:NoSummary
+    install_debian $compiler_packages &&
+        dotnet publish src/Daemon -c Release -r "$runtime" -o artifacts/publish -p:ReuseDaemonAssembly=true -v quiet -clp:NoSummary
 }
 
 check_size() {
