@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Consul.Fast.Daemon.Server;
 
-internal enum RecordKind
+internal enum ClaimKind
 {
     Node,
     NodeId,
@@ -25,19 +25,19 @@ internal sealed class RecordClaims
     public int Count => _records.Count;
 
     /// <param name="scope">The node of a service or check, or the kind of a config entry.</param>
-    public void Read(RecordKind kind, string name, string scope = "") => _records.TryAdd(Hash(kind, name, scope), false);
+    public void Read(ClaimKind kind, string name, string scope = "") => _records.TryAdd(Hash(kind, name, scope), false);
 
     /// <inheritdoc cref="Read"/>
-    public void Write(RecordKind kind, string name, string scope = "") => _records[Hash(kind, name, scope)] = true;
+    public void Write(ClaimKind kind, string name, string scope = "") => _records[Hash(kind, name, scope)] = true;
 
     public void Clear() => _records.Clear();
 
     public Dictionary<int, bool>.Enumerator GetEnumerator() => _records.GetEnumerator();
 
     /// <summary>Ignores all that a table's key ignores: the case of a name, and the hyphens of a UUID.</summary>
-    private static int Hash(RecordKind kind, string name, string scope)
+    private static int Hash(ClaimKind kind, string name, string scope)
     {
-        bool isUuid = kind is RecordKind.NodeId or RecordKind.PreparedQuery or RecordKind.AclObject;
+        bool isUuid = kind is ClaimKind.NodeId or ClaimKind.PreparedQuery or ClaimKind.AclObject;
         var hash = default(HashCode);
         hash.Add((int)kind);
         foreach (string part in (ReadOnlySpan<string>)[scope, "\0", name])

@@ -23,17 +23,17 @@ internal readonly struct WriteConflicts(ClusterState state, RecordClaims claims)
         CreateRule<CoordinateBatch>(static (found, request) => found.Add(request)),
         CreateRule<ConfigEntryRequest>(static (found, request) => found.Add(request)),
         CreateRule<IntentionRequest>(static (found, request) => found.Add(request)),
-        CreateRule<PreparedQueryRequest>(static (found, request) => found.AddId(RecordKind.PreparedQuery, request.Query?.Id)),
+        CreateRule<PreparedQueryRequest>(static (found, request) => found.AddId(ClaimKind.PreparedQuery, request.Query?.Id)),
         // An update that is validated while its object is being deleted would create the object again.
-        CreateRule<TokenSetRequest>(static (found, request) => found.AddId(RecordKind.AclObject, request.AclToken.AccessorId)),
-        CreateRule<TokenDeleteRequest>(static (found, request) => found.AddId(RecordKind.AclObject, request.TokenId)),
+        CreateRule<TokenSetRequest>(static (found, request) => found.AddId(ClaimKind.AclObject, request.AclToken.AccessorId)),
+        CreateRule<TokenDeleteRequest>(static (found, request) => found.AddId(ClaimKind.AclObject, request.TokenId)),
         CreateRule<LogoutRequest>(static (found, request) => found.Add(request)),
-        CreateRule<PolicySetRequest>(static (found, request) => found.AddId(RecordKind.AclObject, request.Policy.Id)),
-        CreateRule<PolicyDeleteRequest>(static (found, request) => found.AddId(RecordKind.AclObject, request.PolicyId)),
-        CreateRule<RoleSetRequest>(static (found, request) => found.AddId(RecordKind.AclObject, request.Role.Id)),
-        CreateRule<RoleDeleteRequest>(static (found, request) => found.AddId(RecordKind.AclObject, request.RoleId)),
-        CreateRule<BindingRuleSetRequest>(static (found, request) => found.AddId(RecordKind.AclObject, request.BindingRule.Id)),
-        CreateRule<BindingRuleDeleteRequest>(static (found, request) => found.AddId(RecordKind.AclObject, request.BindingRuleId)),
+        CreateRule<PolicySetRequest>(static (found, request) => found.AddId(ClaimKind.AclObject, request.Policy.Id)),
+        CreateRule<PolicyDeleteRequest>(static (found, request) => found.AddId(ClaimKind.AclObject, request.PolicyId)),
+        CreateRule<RoleSetRequest>(static (found, request) => found.AddId(ClaimKind.AclObject, request.Role.Id)),
+        CreateRule<RoleDeleteRequest>(static (found, request) => found.AddId(ClaimKind.AclObject, request.RoleId)),
+        CreateRule<BindingRuleSetRequest>(static (found, request) => found.AddId(ClaimKind.AclObject, request.BindingRule.Id)),
+        CreateRule<BindingRuleDeleteRequest>(static (found, request) => found.AddId(ClaimKind.AclObject, request.BindingRuleId)),
     ]);
 
     public static bool Covers<TRequest>() => Rules.ContainsKey(typeof(TRequest));
@@ -55,7 +55,7 @@ internal readonly struct WriteConflicts(ClusterState state, RecordClaims claims)
     {
         bool keepsNode = state.FindNodeByName(request.Node) is { } node
             && (request.SkipNodeUpdate || (request.Node == node.Name && RegistrationRules.Repeats(request, node)));
-        if (keepsNode) claims.Read(RecordKind.Node, request.Node);
+        if (keepsNode) claims.Read(ClaimKind.Node, request.Node);
         else AddNode(request.Node, request.Id);
         if (request.Service is { } service) AddService(request.Node, GetId(service));
         if (request.Check is { } check) AddCheck(request.Node, check);
@@ -83,27 +83,27 @@ internal readonly struct WriteConflicts(ClusterState state, RecordClaims claims)
     /// <summary>A stored session never changes its node, so destroying it conflicts with nothing.</summary>
     private void Add(SessionRequest request)
     {
-        if (request.Op == SessionRequest.Create) claims.Read(RecordKind.Node, request.Session.Node);
+        if (request.Op == SessionRequest.Create) claims.Read(ClaimKind.Node, request.Session.Node);
     }
 
     private void Add(CoordinateBatch batch)
     {
-        foreach (Coordinate coordinate in batch.Coordinates) claims.Read(RecordKind.Node, coordinate.Node);
+        foreach (Coordinate coordinate in batch.Coordinates) claims.Read(ClaimKind.Node, coordinate.Node);
     }
 
-    private void Add(ConfigEntryRequest request) => claims.Write(RecordKind.ConfigEntry, request.Entry.Name, request.Entry.EntryKind);
+    private void Add(ConfigEntryRequest request) => claims.Write(ClaimKind.ConfigEntry, request.Entry.Name, request.Entry.EntryKind);
 
     private void Add(IntentionRequest request)
     {
         if (request.Intention is not { } intention) return;
         Intention? stored = intention.Id.Length > 0 ? IntentionChange.Find(state, intention.Id).Found : null;
-        claims.Write(RecordKind.ConfigEntry, (stored ?? intention).DestinationName, ConfigEntryKinds.ServiceIntentions);
+        claims.Write(ClaimKind.ConfigEntry, (stored ?? intention).DestinationName, ConfigEntryKinds.ServiceIntentions);
     }
 
     private void Add(LogoutRequest request) =>
-        AddId(RecordKind.AclObject, state.AclTokenBySecret(request.Token, watches: null).Value?.AccessorId);
+        AddId(ClaimKind.AclObject, state.AclTokenBySecret(request.Token, watches: null).Value?.AccessorId);
 
-    private void AddId(RecordKind kind, string? id)
+    private void AddId(ClaimKind kind, string? id)
     {
         if (id is { Length: > 0 }) claims.Write(kind, id);
     }
@@ -111,27 +111,27 @@ internal readonly struct WriteConflicts(ClusterState state, RecordClaims claims)
     /// <summary>A node that takes the ID of another node deletes that node.</summary>
     private void AddNode(string name, string id)
     {
-        claims.Write(RecordKind.Node, name);
-        AddId(RecordKind.NodeId, id);
-        if (state.FindNodeById(id) is { } holder) claims.Write(RecordKind.Node, holder.Name);
+        claims.Write(ClaimKind.Node, name);
+        AddId(ClaimKind.NodeId, id);
+        if (state.FindNodeById(id) is { } holder) claims.Write(ClaimKind.Node, holder.Name);
     }
 
     private void AddService(string node, string id)
     {
-        claims.Read(RecordKind.Node, node);
-        claims.Write(RecordKind.Service, id, node);
+        claims.Read(ClaimKind.Node, node);
+        claims.Write(ClaimKind.Service, id, node);
     }
 
     private void AddCheck(string node, HealthCheck check)
     {
         AddCheck(node, check.CheckId.Length > 0 ? check.CheckId : check.Name);
-        claims.Read(RecordKind.Service, check.ServiceId, node);
+        claims.Read(ClaimKind.Service, check.ServiceId, node);
     }
 
     private void AddCheck(string node, string id)
     {
-        claims.Read(RecordKind.Node, node);
-        claims.Write(RecordKind.Check, id, node);
-        if (state.NodeCheck(node, id) is { } stored) claims.Read(RecordKind.Service, stored.ServiceId, node);
+        claims.Read(ClaimKind.Node, node);
+        claims.Write(ClaimKind.Check, id, node);
+        if (state.NodeCheck(node, id) is { } stored) claims.Read(ClaimKind.Service, stored.ServiceId, node);
     }
 }
