@@ -9,7 +9,7 @@ public sealed class GuideFactAttribute : FactAttribute
     private static readonly string[] s_programs = ["ip", "sudo", "curl", "dig", "jq", "openssl", "python3", "dnsmasq", "unbound"];
     private static readonly string[] s_folders = ["/usr/bin", "/usr/sbin"];
 
-    /// <param name="needsConsul">Whether the guide needs Consul 1.10. The merge gate lacks it, so its absence always skips the test.</param>
+    /// <param name="needsConsul">Whether the guide needs Consul 1.10. The gate lacks it, so its absence always skips the test.</param>
     public GuideFactAttribute(bool needsConsul = false)
     {
         NeedsConsul = needsConsul;
