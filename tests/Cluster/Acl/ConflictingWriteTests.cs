@@ -98,6 +98,15 @@ public sealed class ConflictingWriteTests
     });
 
     [Fact]
+    public Task Updates_of_one_instance_share_commits_and_keep_their_order() => RunAsync(async () =>
+    {
+        TimeSpan start = _cluster.Elapsed;
+        await SendAsync([.. Enumerable.Range(1, 15).Select(port => (Func<Task<AgentResponse>>)(() => RegisterAsync("a", "web", port: port)))]);
+        Assert.InRange((_cluster.Elapsed - start) / SyncTime, 2, 4.5);
+        Assert.Equal(15, _server.Server.Store.Current.NodeService("host", "a")!.Port);
+    });
+
+    [Fact]
     public Task Services_of_a_new_node_wait_only_for_its_creation() => RunAsync(async () => Assert.InRange(await MeasureSyncsAsync(node: "new"), 2, 4.5));
 
     private Task RunAsync(Func<Task> test, int servers = 1) => VirtualCluster.RunAsync(seed: 1, async cluster =>
@@ -135,7 +144,7 @@ public sealed class ConflictingWriteTests
     private Task<AgentResponse> RegisterNodeAsync(string name, string id, string token = "") =>
         _client.Api.Put($"/v1/catalog/register?token={token}", $$"""{"Node":"{{name}}","ID":"{{id}}","Address":"10.1.0.1"}""");
 
-    private Task<AgentResponse> RegisterAsync(string id, string name, string token = "", string node = "host") => _client.Api.Put(
+    private Task<AgentResponse> RegisterAsync(string id, string name, string token = "", string node = "host", int port = 0) => _client.Api.Put(
         $"/v1/catalog/register?token={token}",
-        $$"""{"Node":"{{node}}","ID":"{{(node == "host" ? NodeId : "")}}","Address":"10.1.0.1","Service":{"ID":"{{id}}","Service":"{{name}}"} }""");
+        $$"""{"Node":"{{node}}","ID":"{{(node == "host" ? NodeId : "")}}","Address":"10.1.0.1","Service":{"ID":"{{id}}","Service":"{{name}}","Port":{{port}} } }""");
 }

@@ -95,6 +95,9 @@ internal sealed class LeaderWrites(IServerContext server, LeaderGate gate)
         long start = server.Time.GetTimestamp();
         using WriteOrder.Turn turn = await order.WaitAsync(request!);
         if (!gate.IsCurrent) return RpcResult<TReply>.Fail(RpcErrors.NoLeader);
-        return server.Time.GetElapsedTime(start) > TurnTimeout ? RpcResult<TReply>.Fail(RaftErrors.EnqueueTimeout) : await write(request);
+        if (server.Time.GetElapsedTime(start) > TurnTimeout) return RpcResult<TReply>.Fail(RaftErrors.EnqueueTimeout);
+        ValueTask<RpcResult<TReply>> running = write(request);
+        turn.MarkStarted();
+        return await running;
     }
 }

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using System.Text;
 
 namespace Consul.Fast.Daemon.Server;
@@ -13,26 +14,39 @@ internal enum ClaimKind
     AclObject,
 }
 
+/// <summary>How a write uses a record, from the weakest to the strongest.</summary>
+internal enum ClaimMode
+{
+    /// <summary>Its authorization depends on the record. Takes a shared lock.</summary>
+    Read,
+
+    /// <summary>It changes nothing on which an authorization depends. Takes a shared lock, but no later update overtakes it.</summary>
+    Update,
+
+    /// <summary>It may create or delete the record, or change who may write it. Takes an exclusive lock.</summary>
+    Replace,
+}
+
 /// <summary>
 /// The records that one write changes, or that its authorization reads. A record is identified by a hash of its name, so a collision only
 /// orders two writes needlessly. Not thread safe.
 /// </summary>
 internal sealed class RecordClaims
 {
-    /// <summary>For each record, whether the write may change it.</summary>
-    private readonly Dictionary<int, bool> _records = [];
+    private readonly Dictionary<int, ClaimMode> _records = [];
 
     public int Count => _records.Count;
 
     /// <param name="scope">The node of a service or check, or the kind of a config entry.</param>
-    public void Read(ClaimKind kind, string name, string scope = "") => _records.TryAdd(Hash(kind, name, scope), false);
-
-    /// <inheritdoc cref="Read"/>
-    public void Write(ClaimKind kind, string name, string scope = "") => _records[Hash(kind, name, scope)] = true;
+    public void Add(ClaimMode mode, ClaimKind kind, string name, string scope = "")
+    {
+        ref ClaimMode strongest = ref CollectionsMarshal.GetValueRefOrAddDefault(_records, Hash(kind, name, scope), out _);
+        if (mode > strongest) strongest = mode;
+    }
 
     public void Clear() => _records.Clear();
 
-    public Dictionary<int, bool>.Enumerator GetEnumerator() => _records.GetEnumerator();
+    public Dictionary<int, ClaimMode>.Enumerator GetEnumerator() => _records.GetEnumerator();
 
     /// <summary>Ignores all that a table's key ignores: the case of a name, and the hyphens of a UUID.</summary>
     private static int Hash(ClaimKind kind, string name, string scope)

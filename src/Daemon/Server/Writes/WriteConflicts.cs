@@ -50,22 +50,26 @@ internal readonly struct WriteConflicts(ClusterState state, RecordClaims claims)
 
     private static string GetId(NodeService service) => service.Id.Length > 0 ? service.Id : service.Service;
 
+    private static string GetId(HealthCheck check) => check.CheckId.Length > 0 ? check.CheckId : check.Name;
+
+    private static bool IsSet(string verb) => verb is KvsOp.Set or KvsOp.Cas;
+
     /// <summary>A registration that repeats its node only reads it, so that the services of one node do not wait for each other.</summary>
     private void Add(RegisterRequest request)
     {
         bool keepsNode = state.FindNodeByName(request.Node) is { } node
             && (request.SkipNodeUpdate || (request.Node == node.Name && RegistrationRules.Repeats(request, node)));
-        if (keepsNode) claims.Read(ClaimKind.Node, request.Node);
+        if (keepsNode) claims.Add(ClaimMode.Read, ClaimKind.Node, request.Node);
         else AddNode(request.Node, request.Id);
-        if (request.Service is { } service) AddService(request.Node, GetId(service));
-        if (request.Check is { } check) AddCheck(request.Node, check);
-        for (int i = 0; i < request.Checks?.Count; i++) AddCheck(request.Node, request.Checks[i]);
+        if (request.Service is { } service) AddService(request.Node, GetId(service), service.Service);
+        if (request.Check is { } check) AddCheck(request.Node, GetId(check), check);
+        for (int i = 0; i < request.Checks?.Count; i++) AddCheck(request.Node, GetId(request.Checks[i]), request.Checks[i]);
     }
 
     private void Add(DeregisterRequest request)
     {
-        if (request.ServiceId.Length > 0) AddService(request.Node, request.ServiceId);
-        else if (request.CheckId.Length > 0) AddCheck(request.Node, request.CheckId);
+        if (request.ServiceId.Length > 0) AddService(request.Node, request.ServiceId, name: null);
+        else if (request.CheckId.Length > 0) AddCheck(request.Node, request.CheckId, written: null);
         else AddNode(request.Node, id: "");
     }
 
@@ -75,29 +79,32 @@ internal readonly struct WriteConflicts(ClusterState state, RecordClaims claims)
         {
             TxnOp op = request.Ops[i];
             if (op.Node is { Verb: not KvsOp.Get, Node: var node }) AddNode(node.Name, node.Id);
-            if (op.Service is { Verb: not KvsOp.Get } service) AddService(service.Node, GetId(service.Service));
-            if (op.Check is { Verb: not KvsOp.Get, Check: var check }) AddCheck(check.Node, check);
+            if (op.Service is { Verb: not KvsOp.Get } service)
+                AddService(service.Node, GetId(service.Service), IsSet(service.Verb) ? service.Service.Service : null);
+            if (op.Check is { Verb: not KvsOp.Get, Check: var check })
+                AddCheck(check.Node, GetId(check), IsSet(op.Check.Verb) ? check : null);
         }
     }
 
     /// <summary>A stored session never changes its node, so destroying it conflicts with nothing.</summary>
     private void Add(SessionRequest request)
     {
-        if (request.Op == SessionRequest.Create) claims.Read(ClaimKind.Node, request.Session.Node);
+        if (request.Op == SessionRequest.Create) claims.Add(ClaimMode.Read, ClaimKind.Node, request.Session.Node);
     }
 
     private void Add(CoordinateBatch batch)
     {
-        foreach (Coordinate coordinate in batch.Coordinates) claims.Read(ClaimKind.Node, coordinate.Node);
+        foreach (Coordinate coordinate in batch.Coordinates) claims.Add(ClaimMode.Read, ClaimKind.Node, coordinate.Node);
     }
 
-    private void Add(ConfigEntryRequest request) => claims.Write(ClaimKind.ConfigEntry, request.Entry.Name, request.Entry.EntryKind);
+    private void Add(ConfigEntryRequest request) =>
+        claims.Add(ClaimMode.Replace, ClaimKind.ConfigEntry, request.Entry.Name, request.Entry.EntryKind);
 
     private void Add(IntentionRequest request)
     {
         if (request.Intention is not { } intention) return;
         Intention? stored = intention.Id.Length > 0 ? IntentionChange.Find(state, intention.Id).Found : null;
-        claims.Write(ClaimKind.ConfigEntry, (stored ?? intention).DestinationName, ConfigEntryKinds.ServiceIntentions);
+        claims.Add(ClaimMode.Replace, ClaimKind.ConfigEntry, (stored ?? intention).DestinationName, ConfigEntryKinds.ServiceIntentions);
     }
 
     private void Add(LogoutRequest request) =>
@@ -105,33 +112,34 @@ internal readonly struct WriteConflicts(ClusterState state, RecordClaims claims)
 
     private void AddId(ClaimKind kind, string? id)
     {
-        if (id is { Length: > 0 }) claims.Write(kind, id);
+        if (id is { Length: > 0 }) claims.Add(ClaimMode.Replace, kind, id);
     }
 
     /// <summary>A node that takes the ID of another node deletes that node.</summary>
     private void AddNode(string name, string id)
     {
-        claims.Write(ClaimKind.Node, name);
+        claims.Add(ClaimMode.Replace, ClaimKind.Node, name);
         AddId(ClaimKind.NodeId, id);
-        if (state.FindNodeById(id) is { } holder) claims.Write(ClaimKind.Node, holder.Name);
+        if (state.FindNodeById(id) is { } holder) claims.Add(ClaimMode.Replace, ClaimKind.Node, holder.Name);
     }
 
-    private void AddService(string node, string id)
+    /// <param name="name">The service that the instance is to belong to; null to delete the instance.</param>
+    private void AddService(string node, string id, string? name)
     {
-        claims.Read(ClaimKind.Node, node);
-        claims.Write(ClaimKind.Service, id, node);
+        bool keepsOwner = state.NodeService(node, id) is { } stored && stored.Service == name;
+        claims.Add(ClaimMode.Read, ClaimKind.Node, node);
+        claims.Add(keepsOwner ? ClaimMode.Update : ClaimMode.Replace, ClaimKind.Service, id, node);
     }
 
-    private void AddCheck(string node, HealthCheck check)
+    /// <summary>The status counts like the owner, because a node's writer may write any of its checks only to change the status.</summary>
+    /// <param name="written">Null to delete the check.</param>
+    private void AddCheck(string node, string id, HealthCheck? written)
     {
-        AddCheck(node, check.CheckId.Length > 0 ? check.CheckId : check.Name);
-        claims.Read(ClaimKind.Service, check.ServiceId, node);
-    }
-
-    private void AddCheck(string node, string id)
-    {
-        claims.Read(ClaimKind.Node, node);
-        claims.Write(ClaimKind.Check, id, node);
-        if (state.NodeCheck(node, id) is { } stored) claims.Read(ClaimKind.Service, stored.ServiceId, node);
+        HealthCheck? stored = state.NodeCheck(node, id);
+        bool keepsOwner = stored is not null && (stored.ServiceId, stored.Status) == (written?.ServiceId, written?.Status);
+        claims.Add(ClaimMode.Read, ClaimKind.Node, node);
+        claims.Add(keepsOwner ? ClaimMode.Update : ClaimMode.Replace, ClaimKind.Check, id, node);
+        if (stored is not null) claims.Add(ClaimMode.Read, ClaimKind.Service, stored.ServiceId, node);
+        if (written is not null) claims.Add(ClaimMode.Read, ClaimKind.Service, written.ServiceId, node);
     }
 }

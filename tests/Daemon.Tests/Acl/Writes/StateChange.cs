@@ -77,9 +77,9 @@ internal sealed class StateChange(ClusterState before, ClusterState after, Autho
         {
             // A node's writer may remove its services and checks, and a transaction may then reuse their IDs.
             (NodeService or HealthCheck, _) when writesNode && (current is null || IsRecreated(old, current)) => MayWrite(current, after),
-            // It may also change the status of a service's check.
+            // It may also change the status of a service's check. A concurrent change of a session may have set that status first.
             (HealthCheck check, HealthCheck updated) when writesNode && check.ServiceId == updated.ServiceId => check.Status != updated.Status
-                || FollowsChangedSession(check),
+                || check.FollowsSession,
             // A check follows the sessions with a name.
             (HealthCheck check, HealthCheck updated) => check.ServiceId == updated.ServiceId && FollowsChangedSession(check),
             // A session ends with its node, and when one of its checks fails or is removed.
