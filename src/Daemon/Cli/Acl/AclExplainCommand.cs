@@ -23,7 +23,7 @@ internal sealed class AclExplainCommand : ClientCommand
         : base(ClientFlagSets.Server)
     {
         _id = Flags.String(
-            "id", "The Accessor ID of the token, a unique ID prefix, or 'anonymous' for the anonymous token");
+            "id", "The token to explain: its AccessorID, an unambiguous start of it, or 'anonymous'.");
         _secret = Flags.String("secret", "The Secret ID of the token. Without -id or -secret, the request's own token is used");
         _format = Flags.String("format", "Output format {pretty|json}.", "pretty");
     }

@@ -25,7 +25,7 @@ internal sealed class AclReadCommand : AclCommand
           Prints the {Kind.Word} specified by -id or -name.
 
               $ consul-fast acl {Kind.Word} read -id 7c1e
-              $ consul-fast acl {Kind.Word} read -name shop
+              $ consul-fast acl {Kind.Word} read -name NAME
         """;
 
     protected override Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -21,7 +21,8 @@ internal sealed class CatalogNodesCommand : ClientCommand
         _near = Flags.String("near",
             "Puts the nodes closest to the node of this `name` first, by network coordinates. _agent means the agent's own node.");
         _nodeMeta = Flags.Map("node-meta", "Keeps only nodes with this `key=value` in their metadata. Repeat it to require several pairs.");
-        _service = Flags.String("service", "Prints the node of each instance of the service with this `id or name`.");
+        _service = Flags.String("service",
+            "Prints the node of each instance of the service with this `id or name`. An instance's own ID does not match.");
     }
 
     public override string Name => "catalog nodes";

@@ -19,7 +19,7 @@ internal sealed class CatalogServicesCommand : ClientCommand
     {
         _node = Flags.String("node", "Keeps only services with an instance on the node with this `id or name`.");
         _nodeMeta = Flags.Map("node-meta",
-            "Keeps only services on nodes with this `key=value` in their metadata. Repeat it to require several pairs.");
+            "Keeps only services on nodes with this `key=value` in their metadata. Repeat it for several pairs. Ignored with -node.");
         _tags = Flags.Bool("tags", "Adds a column with the tags of all instances.");
     }
 

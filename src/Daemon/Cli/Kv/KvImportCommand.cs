@@ -23,8 +23,9 @@ internal sealed class KvImportCommand : KvCommand
           @FILE, or - for standard input. Keys with the same names are overwritten, and
           all others stay.
 
-          All names and values are checked first. The keys are then written one by one,
-          so a failed write leaves the earlier ones in place.
+          All names and the Base64 of all values are checked first. The keys are then
+          written one by one, so a failed write, as of a value that is too large, leaves
+          the earlier ones in place.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

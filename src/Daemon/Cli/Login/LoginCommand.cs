@@ -28,7 +28,7 @@ internal sealed class LoginCommand : ClientCommand
     public LoginCommand()
         : base(ClientFlagSets.Client | ClientFlagSets.Server | ClientFlagSets.Namespace)
     {
-        _method = Flags.String("method", "Name of the auth method to log in to. Required.");
+        _method = Flags.String("method", "Selects the auth method that verifies the credential. Required.");
         Flags.String("type", "Ignored, because the auth method determines the type.");
         _bearerFile = Flags.String(
             "bearer-token-file", "File containing the identity provider's bearer token. Required without -aws-auto-bearer-token.");

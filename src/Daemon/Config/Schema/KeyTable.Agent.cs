@@ -52,7 +52,8 @@ internal static partial class KeyTable
             Description: "Allows stale reads up to this age on the service discovery HTTP endpoints. Zero disables them."),
         new("domain", KeyType.String, Default: "consul.", Description: "The domain for which the agent serves DNS queries."),
         new("enable_agent_tls_for_checks", KeyType.Bool, Reloadable: true, Default: false,
-            Description: "Uses the agent's TLS configuration and certificate for HTTP and gRPC checks."),
+            Description: "Uses the agent's TLS configuration and certificate for HTTP and gRPC checks. As in Consul, a check "
+                + "without its own TLS server name then expects the agent's server name, or else its node name."),
         new("enable_central_service_config", KeyType.Bool, Default: true,
             Description: "Merges centralized defaults into proxy registrations."),
         new("enable_debug", KeyType.Bool, Default: false, DevDefault: true,

@@ -29,7 +29,9 @@ internal sealed class AgentFlags
             "Loads this directory's .hcl and .json files, sorted by name. Repeat it for several.",
             _configFiles.Value, "value", "", FlagParsers.Strings, shared: false));
         _format = flags.String("config-format", "Parses every configuration file as hcl or as json, whatever its name.");
-        _dev = flags.Add(Make("dev", "Runs a single server for experiments, whose state is lost when it exits.", KeyType.Bool));
+        _dev = flags.Add(Make("dev",
+            "Runs a single server for experiments, whose state is lost when it exits. A reload drops the services and checks that were "
+            + "registered through the agent's API.", KeyType.Bool));
         _hcl = flags.Strings("hcl", "Settings in HCL, as they would appear in a file. Repeat it for several.");
     }
 
