@@ -15,6 +15,9 @@ public sealed class ExactlyOnceTests(ITestOutputHelper output)
 
     private static readonly TimeSpan s_clientTimeout = TimeSpan.FromMinutes(2);
 
+    /// <summary>A broadcast can miss a member, whose first push/pull then repairs that up to a minute after its start.</summary>
+    private static readonly TimeSpan s_gossipDeadline = TimeSpan.FromMinutes(2);
+
     private int _increments;
     private volatile bool _isStopped;
 
@@ -31,7 +34,7 @@ public sealed class ExactlyOnceTests(ITestOutputHelper output)
             await WaitForVotersAsync(servers);
             await Until.True(async () => (await servers[0].Http.Put("/v1/operator/raft/state-level?level=2", "")).Is(200), "level 2");
             foreach (LabServer client in clients)
-                await Until.True(async () => await CountAnnouncementsAsync(client) == Servers, $"{client.Name} knows the level");
+                await Until.True(async () => await CountAnnouncementsAsync(client) == Servers, $"{client.Name} knows the level", s_gossipDeadline);
             await Until.True(async () => (await servers[0].Http.Put(Counter, "0")).Is(200), "the counter");
 
             Task[] writers = [.. clients.SelectMany(client => Enumerable.Range(0, WritersPerAgent).Select(_ => IncrementAsync(client)))];
