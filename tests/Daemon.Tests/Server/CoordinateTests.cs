@@ -4,6 +4,7 @@ using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Server;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Server;
 
@@ -130,6 +131,19 @@ public sealed class CoordinateTests : IAsyncLifetime
         await _server.Coordinates.FlushAsync();
         await _server.Coordinates.FlushAsync();
         Assert.Equal(before + CoordinateLimits.BatchesMax, _server.Raft.Status.LastLogIndex);
+    }
+
+    [Fact]
+    public async Task Update_waits_only_for_the_rest_of_the_period()
+    {
+        var time = new TimerCountingTime();
+        await using var batcher = new CoordinateBatcher(_server.Commands, TimeSpan.FromSeconds(5), time, NullLogger.Instance);
+        batcher.Start();
+        time.Advance(TimeSpan.FromSeconds(12));
+        batcher.Add(new Coordinate("n1", "", new CoordinatePoint(new double[8], 1, 0, 0)), static () => true);
+        await Until.True(() => time.PendingTimers == 1);
+        time.Advance(TimeSpan.FromSeconds(3));
+        await Until.True(() => _server.Store.Current.NodeCoordinates("n1", watches: null).Value.Count == 1);
     }
 
     [Fact]

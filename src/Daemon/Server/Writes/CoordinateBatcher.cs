@@ -12,12 +12,13 @@ namespace Consul.Fast.Daemon.Server;
 /// Collects the nodes' coordinate updates and periodically writes them in batches. Only the newest update for each node and segment is
 /// written, and the number per period is limited. Thread safe.
 /// </summary>
-/// <param name="period">The delay between the first pending update and the write.</param>
+/// <param name="period">The interval between writes. No timer runs while no update is pending.</param>
 internal sealed class CoordinateBatcher(CommandProposer commands, TimeSpan period, TimeProvider time, ILogger logger) : IAsyncDisposable
 {
     private readonly Lock _gate = new();
     private readonly BackgroundTask _task = new("coordinate batching", time, logger);
     private readonly Channel<bool> _reported = Channel.CreateBounded<bool>(1);
+    private readonly long _created = time.GetTimestamp();
     private Dictionary<(string Node, string Segment), Update> _pending = [];
     private int _discarded;
 
@@ -69,7 +70,8 @@ internal sealed class CoordinateBatcher(CommandProposer commands, TimeSpan perio
         while (true)
         {
             await _reported.Reader.ReadAsync(stop);
-            await Task.Delay(period, time, stop);
+            // As in Consul, an update waits only for the rest of the current period.
+            await Task.Delay(period - TimeSpan.FromTicks(time.GetElapsedTime(_created).Ticks % period.Ticks), time, stop);
             await FlushAsync();
         }
     }
