@@ -90,7 +90,7 @@ public sealed class ConcurrentWritePropertyTests
             if (ReadId(entry) is not { High: Sender } id) continue;
             (Authorizer token, Task<string> request) = _sent[(int)id.Low];
             if (token == Authorizer.ManageAll) continue;
-            var change = new StateChange(before, store.Current, token);
+            var change = new StateChange(before, store.Current, token) { IsConcurrent = true };
             Assert.False(change.Unauthorized.Any(), $"entry {index}: {await request}\nchanged\n{string.Join('\n', change.Unauthorized)}");
             if (change.Rows.Any()) changes++;
         }

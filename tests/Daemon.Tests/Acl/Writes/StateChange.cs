@@ -15,6 +15,9 @@ internal sealed class StateChange(ClusterState before, ClusterState after, Autho
     private readonly Dictionary<string, Row> _old = ReadRows(before);
     private readonly Dictionary<string, Row> _new = ReadRows(after);
 
+    /// <summary>Whether a concurrent change of a session may have given a check the status that this write sets.</summary>
+    public bool IsConcurrent { get; init; }
+
     /// <summary>The names of the changed rows. The first word is the table.</summary>
     public IEnumerable<string> Rows => _old.Keys.Union(_new.Keys).Where(HasChanged);
 
@@ -77,9 +80,9 @@ internal sealed class StateChange(ClusterState before, ClusterState after, Autho
         {
             // A node's writer may remove its services and checks, and a transaction may then reuse their IDs.
             (NodeService or HealthCheck, _) when writesNode && (current is null || IsRecreated(old, current)) => MayWrite(current, after),
-            // It may also change the status of a service's check. A concurrent change of a session may have set that status first.
+            // It may also change the status of a service's check.
             (HealthCheck check, HealthCheck updated) when writesNode && check.ServiceId == updated.ServiceId => check.Status != updated.Status
-                || check.FollowsSession,
+                || FollowsChangedSession(check) || (IsConcurrent && check.FollowsSession),
             // A check follows the sessions with a name.
             (HealthCheck check, HealthCheck updated) => check.ServiceId == updated.ServiceId && FollowsChangedSession(check),
             // A session ends with its node, and when one of its checks fails or is removed.
