@@ -54,6 +54,9 @@ internal sealed class SimNode(SimPool pool, int index) : IGossipOutput
     /// <summary>The Lamport clocks at the last crash, as a Serf snapshot would have persisted them.</summary>
     public LamportTimes Snapshot { get; private set; }
 
+    /// <summary>The result of this node's last key operation.</summary>
+    public KeyCollection? Keys { get; private set; }
+
     public GossipCore Create(LamportTimes clocks)
     {
         Life++;
@@ -246,6 +249,8 @@ internal sealed class SimNode(SimPool pool, int index) : IGossipOutput
 
     public void KeyQuery(in IncomingKeyQuery query)
     {
+        QueryId id = query.Id;
+        pool.After(TimeSpan.Zero, () => Step((core, now) => core.RespondKey(now, id, new SerfKeyResponse { Result = true })));
     }
 
     public void QueryAck(QueryId id, ReadOnlyMemory<byte> from)
@@ -258,9 +263,7 @@ internal sealed class SimNode(SimPool pool, int index) : IGossipOutput
     {
     }
 
-    public void KeysCollected(long token, KeyCollection result)
-    {
-    }
+    public void KeysCollected(long token, KeyCollection result) => Keys = result;
 
     public void Completed(in Completion completion)
     {

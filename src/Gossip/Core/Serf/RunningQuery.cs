@@ -26,6 +26,9 @@ internal sealed class RunningQuery(QueryId id, QueryPurpose purpose, TimeSpan de
     /// <summary>For a key operation, the responses aggregated so far.</summary>
     public KeyCollection? Keys { get; init; }
 
+    /// <summary>For a key operation, when to send the encoded query to the members that have not responded. Null afterwards.</summary>
+    public (TimeSpan At, byte[] Message)? Resend { get; set; }
+
     /// <summary>For a key operation, the caller's token.</summary>
     public long Token { get; init; }
 
@@ -43,6 +46,8 @@ internal sealed class RunningQuery(QueryId id, QueryPurpose purpose, TimeSpan de
 
     /// <summary>Records a node's response. Returns false for a duplicate.</summary>
     public bool TryAddResponder(ReadOnlySpan<byte> from) => _responders.Add(NodeIdentity.ComputeHash(from));
+
+    public bool HasResponded(NodeIdentity node) => _responders.Contains(node.Hash);
 }
 
 /// <summary>The pool's aggregated responses to a key operation.</summary>

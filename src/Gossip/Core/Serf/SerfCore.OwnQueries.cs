@@ -1,10 +1,15 @@
 using System.Text;
+using Consul.Fast.Gossip.Core.Members;
 using Consul.Fast.Gossip.Core.Messages;
+using Consul.Fast.Gossip.Core.Swim;
 
 namespace Consul.Fast.Gossip.Core.Serf;
 
 internal sealed partial class SerfCore
 {
+    /// <summary>Bounds the burst of a resent query. Its recipients gossip it again, and so reach the remaining members.</summary>
+    private const int ResendTargetsMax = 64;
+
     private readonly List<RunningQuery> _running = [];
 
     /// <summary>Sends a query to the pool, including this node.</summary>
@@ -61,13 +66,18 @@ internal sealed partial class SerfCore
         }
     }
 
-    /// <summary>Closes the queries whose deadline has passed.</summary>
+    /// <summary>Resends the queries that are overdue, and closes those whose deadline has passed.</summary>
     public void OnQueryTimeout()
     {
         for (int i = _running.Count - 1; i >= 0; i--)
         {
             RunningQuery query = _running[i];
-            if (query.Deadline > _context.Now) continue;
+            if (query.Deadline > _context.Now)
+            {
+                ResendIfDue(query);
+                continue;
+            }
+
             _running.RemoveAt(i);
             Conclude(query);
         }
@@ -88,10 +98,34 @@ internal sealed partial class SerfCore
         byte[] raw = _context.Scratch.WrittenSpan.ToArray();
         RunningQuery running = new(id, purpose, _context.Now + timeout) { Keys = keys, Token = token };
         _context.Timers.Add(running.Deadline, TimerKind.Query);
+        if (purpose == QueryPurpose.Keys)
+        {
+            running.Resend = (_context.Now + (timeout / 2), raw);
+            _context.Timers.Add(running.Resend.Value.At, TimerKind.Query);
+        }
+
         _running.Add(running);
         Apply(query);
         _outbox.Announce(_outbox.Queries, raw);
         return true;
+    }
+
+    /// <summary>
+    /// A key operation fails unless every member responds. Gossip can miss a member, above all while most packets go to members that have
+    /// just failed, and no push/pull delivers a query later. A member that already has the query ignores the copy.
+    /// </summary>
+    private void ResendIfDue(RunningQuery query)
+    {
+        if (query.Resend is not var (at, message) || at > _context.Now) return;
+        query.Resend = null;
+        int sent = 0;
+        foreach (int slot in _members.List)
+        {
+            ref MemberSlot member = ref _members[slot];
+            if (slot == SwimCore.SelfSlot || member.IsDeadOrLeft || query.HasResponded(member.Identity)) continue;
+            SendDirect(member.Identity.Address, member.Identity.Name, message);
+            if (++sent == ResendTargetsMax) return;
+        }
     }
 
     private RunningQuery? FindRunning(ulong ltime)

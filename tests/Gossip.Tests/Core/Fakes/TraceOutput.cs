@@ -25,6 +25,9 @@ internal sealed class TraceOutput : IGossipOutput
 
     public static string Text(ReadOnlyMemory<byte> bytes) => bytes.Length == 0 ? "-" : Encoding.UTF8.GetString(bytes.Span);
 
+    private static string DescribePayload(ReadOnlyMemory<byte> payload) =>
+        payload.Length == 0 || payload.Span[0] >= ' ' ? Text(payload) : $"{(SerfMessageType)payload.Span[0]}";
+
     public void BeginPacket(in PacketHead head)
     {
         _packet.Clear();
@@ -133,11 +136,10 @@ internal sealed class TraceOutput : IGossipOutput
                 return $"user-event {r.Number()} {Text(r.Bytes())} {Text(r.Bytes())}";
             case SerfMessageType.Query:
                 Query query = PlainDispatch.ReadQuery(ref r);
-                return $"query {query.LTime} {Text(query.Name)} {Text(query.Payload)}";
+                return $"query {query.LTime} {Text(query.Name)} {DescribePayload(query.Payload)}";
             case SerfMessageType.QueryResponse:
                 QueryResponse response = PlainDispatch.ReadResponse(ref r);
-                bool isText = response.Payload.Length == 0 || response.Payload.Span[0] >= ' ';
-                string payload = isText ? Text(response.Payload) : $"{(SerfMessageType)response.Payload.Span[0]}";
+                string payload = DescribePayload(response.Payload);
                 return $"response {response.LTime} from {Text(response.From)}{(response.Flags == QueryFlags.Ack ? " ack" : ": " + payload)}";
             case SerfMessageType.Relay:
                 return $"relay to {FormatAddress(r.Address())} {Text(r.Bytes())} [{Serf(r.Bytes())}]";
