@@ -107,7 +107,7 @@ public sealed class GuideTests(ITestOutputHelper log)
                 {
                     if (await RunStepAsync(network, step, host) is not { } failure) continue;
                     string name = pages.Contains(page) ? page : $"{page}, a prerequisite of {pages[^1]},";
-                    return $"{name} failed at {step.Location} on {host}:\n{step.Commands}{failure}\n{await network.ReadLogsAsync()}";
+                    return $"{name} failed at {step.Location} on {host}:\n{failure}\nCommands:\n{step.Commands}{await network.ReadLogsAsync()}";
                 }
             }
 
@@ -129,7 +129,9 @@ public sealed class GuideTests(ITestOutputHelper log)
             {
                 (int exitCode, string output) = await network.RunAsync(host, step.Commands, deadline.Token);
                 if (exitCode == step.ExitCode && step.Output?.Matches(output) != false) return null;
-                failure = $"Expected exit code {step.ExitCode}:\n{step.Output}Actual exit code {exitCode}:\n{output}";
+                // The cause is usually at the end of the output, but .ci/run repeats only the start of a failure.
+                failure = $"Exit code {exitCode}, expected {step.ExitCode}. Last lines:\n{string.Join('\n', output.Split('\n').TakeLast(8))}\n"
+                    + $"Expected output:\n{step.Output}Actual output:\n{output}";
                 if (!step.Retry) return failure;
                 await Task.Delay(s_retryInterval, deadline.Token);
             }
