@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Consul.Fast.Daemon.Envoy.Common;
 using Consul.Fast.Daemon.Envoy.Gateways;
+using Consul.Fast.Daemon.Envoy.Rbac;
 using Consul.Fast.Daemon.Envoy.Snapshot;
 using Consul.Fast.Daemon.Pki.Mesh;
 using Consul.Fast.Daemon.Rpc.Messages;
@@ -73,7 +74,9 @@ internal sealed class ExportedChains(ProxyLayoutBuilder layout, ProxyContext pro
         JsonArray routes = new ChainRoutes(chain, proxy.Version, NameCluster).CreateAll();
         layout.AddRoutes(Routes.Configuration(proxy, service, Routes.VirtualHost(service, routes)));
         JsonObject manager = ConnectionManagers.WithRds(proxy, statPrefix, chain.Protocol, service);
-        JsonObject filterChain = Listeners.FilterChain(manager.WithTracing(proxy).WithNormalization(proxy).WithOnlyClientCertificate());
+        JsonObject filterChain = Listeners.FilterChain(
+            RbacFilters.CreatePeerIdentityFilter(proxy.Version),
+            manager.WithTracing(proxy).WithNormalization(proxy).WithOnlyClientCertificate());
         filterChain["transport_socket"] = TlsContexts.MeshDownstream(proxy, leaf, consumers);
         return filterChain;
     }

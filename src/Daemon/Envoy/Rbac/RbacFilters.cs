@@ -12,6 +12,7 @@ internal static class RbacFilters
 {
     private const string HttpName = "envoy.filters.http.rbac";
     private const string HttpMessage = "envoy.extensions.filters.http.rbac.v3.RBAC";
+    private const string NetworkName = "envoy.filters.network.rbac";
     private const string NetworkMessage = "envoy.extensions.filters.network.rbac.v3.RBAC";
 
     /// <summary>The name of the network filter that ECDS delivers, and of its resource.</summary>
@@ -24,7 +25,23 @@ internal static class RbacFilters
     public static JsonObject CreateOverride(JsonObject rules) =>
         new() { [HttpName] = ProtoJson.Any(HttpMessage + "PerRoute", new JsonObject { ["rbac"] = CreateConfig(rules) }) };
 
-    public static JsonObject CreateNetworkFilter(JsonObject rules) => CreateNetworkFilter("envoy.filters.network.rbac", rules);
+    public static JsonObject CreateNetworkFilter(JsonObject rules) => CreateNetworkFilter(NetworkName, rules);
+
+    /// <summary>
+    /// Builds a network filter that denies identities with a separator of <c>x-forwarded-client-cert</c>. Envoy does not quote a URI in
+    /// that header, so the next proxy would take the service <c>web;DNS=x</c> for <c>web</c>.
+    /// </summary>
+    public static JsonObject CreatePeerIdentityFilter(EnvoyVersion version)
+    {
+        var name = new JsonObject { ["safe_regex"] = Matchers.Regex("^spiffe://.*[,;].*$", version) };
+        var policy = new JsonObject
+        {
+            ["permissions"] = new JsonArray(new JsonObject { ["any"] = true }),
+            ["principals"] = new JsonArray(RbacPrincipals.MatchCertificate(name)),
+        };
+        var rules = new JsonObject { ["action"] = "DENY", ["policies"] = new JsonObject { ["ambiguous"] = policy } };
+        return CreateNetworkFilter(NetworkName, rules, statPrefix: "peer_identity");
+    }
 
     /// <summary>Builds a network filter that gets its rules from the resource of <see cref="CreateExtensionConfig"/>.</summary>
     public static JsonObject CreateDiscoveredFilter(JsonObject configSource) => new()
@@ -39,10 +56,10 @@ internal static class RbacFilters
 
     public static JsonObject CreateExtensionConfig(JsonObject rules) => CreateNetworkFilter(DiscoveredName, rules);
 
-    private static JsonObject CreateNetworkFilter(string name, JsonObject rules)
+    private static JsonObject CreateNetworkFilter(string name, JsonObject rules, string statPrefix = "connect_authz")
     {
         JsonObject config = CreateConfig(rules);
-        config["stat_prefix"] = "connect_authz";
+        config["stat_prefix"] = statPrefix;
         return new JsonObject { ["name"] = name, ["typed_config"] = ProtoJson.Any(NetworkMessage, config) };
     }
 

@@ -49,7 +49,7 @@ internal sealed class RbacPrincipals(TrustedPeers peers, bool isHttp, EnvoyVersi
         $"spiffe://{domainPattern}/ns/{SpiffeService.DefaultNamespace}/dc/{AnySegment}/svc/"
         + (source.IsWildcard ? wildcard : Matchers.EscapeRegex(UriPath.Escape(source.Name)));
 
-    private static JsonObject MatchCertificate(JsonObject name) =>
+    public static JsonObject MatchCertificate(JsonObject name) =>
         new() { ["authenticated"] = new JsonObject { ["principal_name"] = name } };
 
     private JsonObject MatchCertificate(string pattern) =>

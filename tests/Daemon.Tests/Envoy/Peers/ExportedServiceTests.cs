@@ -116,6 +116,21 @@ public sealed class ExportedServiceTests : PeerFixture
         Assert.Null(Decode(resources, ResourceType.Endpoints, "dc2")["endpoints"]);
     }
 
+    [Theory]
+    [InlineData("web", true)]
+    [InlineData("web-x", true)]
+    [InlineData("web,x", false)]
+    [InlineData("web;DNS=x", false)]
+    public void Mesh_gateway_denies_a_name_that_a_sidecar_would_take_for_another(string name, bool isAllowed)
+    {
+        Snapshot.Write("""{"Kind":"service-defaults","Name":"api","Protocol":"http"}""");
+        Snapshot.Export("api", "east");
+        JsonObject listener = Decode(Generate(MeshGateway), ResourceType.Listener, "default");
+        var caller = new RbacModel($"spiffe://east.consul/ns/default/dc/dc1/svc/{name}", "/", new Dictionary<string, string>());
+
+        Assert.Equal(isAllowed, caller.IsAllowedBy(At(listener, "filter_chains.0.filters.0.typed_config.rules")!));
+    }
+
     [Fact]
     public void Mesh_gateway_waits_for_its_certificate_and_without_the_permission_serves_only_TCP()
     {

@@ -92,6 +92,16 @@ internal static partial class RecordedPeering
                 .Replace("(?:,.*)?$", "(?:;DNS=[^;,]*)*(?:,.*)?$");
         }
 
+        // A mesh gateway denies the identities that it cannot report unambiguously. Envoy 1.36 has accepted this filter.
+        if (json["filters"] is JsonArray filters && $"{filters[0]!["typed_config"]?["forward_client_cert_details"]}" == "SANITIZE_SET")
+        {
+            filters.Insert(0, JsonNode.Parse("""
+                {"name":"envoy.filters.network.rbac","typed_config":{"@type":"type.googleapis.com/envoy.extensions.filters.network.rbac.v3.RBAC",
+                "rules":{"action":"DENY","policies":{"ambiguous":{"permissions":[{"any":true}],
+                "principals":[{"authenticated":{"principal_name":{"safe_regex":{"regex":"^spiffe://.*[,;].*$"}}}}]}}},"stat_prefix":"peer_identity"}}
+                """));
+        }
+
         // The servers that a gateway forwards the stream to have a health status and a weight, like all other endpoints.
         if (json.ContainsKey("cluster_name") && $"{json["cluster_name"]}".Contains(".peering.", StringComparison.Ordinal))
         {
