@@ -34,7 +34,23 @@ public sealed class ForgottenFlagTests
         string file = Path.Combine(Directory.CreateTempSubdirectory("consul-fast-services-").FullName, "a.json");
         await File.WriteAllTextAsync(file, """{"check":{"name":"c","ttl":"1m"}}""");
         using var agent = new StubAgent();
-        Assert.Equal(new CliRun(0, "", "No service is defined in the given files, so nothing was registered.\n"), await agent.Run("services", "register", file));
+        Assert.Equal(
+            new CliRun(0, "", "No service is defined in the given files, so nothing was registered.\nThis command ignores checks outside a \"service\" block.\n"),
+            await agent.Run("services", "register", file));
+        Directory.Delete(Path.GetDirectoryName(file)!, recursive: true);
+    }
+
+    [Theory]
+    [InlineData("register")]
+    [InlineData("deregister")]
+    public async Task Skipping_the_only_file_is_an_error(string command)
+    {
+        string file = Path.Combine(Directory.CreateTempSubdirectory("consul-fast-services-").FullName, "web.conf");
+        await File.WriteAllTextAsync(file, """{"service":{"name":"web"}}""");
+        using var agent = new StubAgent();
+        (int exit, _, string error) = await agent.Run("services", command, file);
+        Assert.Equal(1, exit);
+        Assert.Contains($"nothing was {command}ed, because {file} was skipped", error, StringComparison.Ordinal);
         Directory.Delete(Path.GetDirectoryName(file)!, recursive: true);
     }
 }

@@ -39,8 +39,7 @@ internal sealed class ServicesDeregisterCommand : ClientCommand
         {
             IReadOnlyList<ServiceDefinition> services = one
                 ? [new ServiceDefinition { Id = _id.Value }]
-                : ServiceFiles.Load(arguments, context);
-            if (services.Count == 0) context.Error.WriteLine("No service is defined in the given files, so nothing was deregistered.");
+                : ServiceFiles.Load(arguments, "deregistered", context);
             using ConsulClient? client = Connect(context);
             return client is null ? ExitCode.Error : await DeregisterAsync(services, client, context);
         }

@@ -73,8 +73,8 @@ internal sealed class ServicesRegisterCommand : ClientCommand
 
         try
         {
-            IReadOnlyList<ServiceDefinition> services = flags ? [FromFlags(addresses)] : ServiceFiles.Load(arguments, context);
-            if (services.Count == 0) context.Error.WriteLine("No service is defined in the given files, so nothing was registered.");
+            IReadOnlyList<ServiceDefinition> services =
+                flags ? [FromFlags(addresses)] : ServiceFiles.Load(arguments, "registered", context);
             using ConsulClient? client = Connect(context);
             return client is null ? ExitCode.Error : await RegisterAsync(services, client, context);
         }
@@ -107,7 +107,7 @@ internal sealed class ServicesRegisterCommand : ClientCommand
         Name = _name.Value,
         Tags = _tags.Value,
         Address = _address.Value,
-        Port = (int)_port.Value,
+        Port = _port.Value,
         SocketPath = _socket.Value,
         TaggedAddresses = addresses,
         Meta = SortedMap<string>.Create(_meta.Value),
