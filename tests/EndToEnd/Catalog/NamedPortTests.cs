@@ -15,6 +15,26 @@ public sealed class NamedPortTests
         """;
 
     [Fact]
+    public async Task Port_out_of_range_causes_a_warning_and_gets_no_SRV_record()
+    {
+        using Agent agent = await Agent.StartAsync(new AgentOptions
+        {
+            Config = """{"service":{"name":"web","ports":[{"name":"a","port":80,"default":true},{"name":"b","port":70000}]}}""",
+        });
+        CommandResult registration = await agent.Run("services", "register", "-name=web", "-id=second", "-port=4294967377");
+        AgentResponse external = await agent.Api.Put(
+            "/v1/catalog/register", """{"Node":"n","Address":"192.0.2.1","Service":{"Service":"web","Port":-1}}""");
+
+        Assert.Equal(0, registration.Exit);
+        Assert.Contains("has the port 4294967377, which is not from 0 to 65535", registration.Error, StringComparison.Ordinal);
+        Assert.Contains("has the port -1", external.Expect(200).Headers["X-Consul-Warning"], StringComparison.Ordinal);
+        await Until.True(() => agent.Output.Text.Contains("has the port 70000", StringComparison.Ordinal), "the warning at startup");
+        await Until.True(async () => (await agent.Api.Get("/v1/catalog/service/web")).Json.GetArrayLength() == 3, "all instances");
+        Assert.Equal("80", Assert.Single((await DnsClient.QueryAsync(agent.DnsPort, "web.service.consul", "SRV")).Answers).Split(' ')[^2]);
+        Assert.Empty((await DnsClient.QueryAsync(agent.DnsPort, "web.service.b.port.consul", "SRV")).Answers);
+    }
+
+    [Fact]
     public async Task Ports_reach_DNS_and_subscriptions_and_survive_a_crash()
     {
         using var cluster = new Cluster();

@@ -1,9 +1,11 @@
 using System.Globalization;
 using System.Net;
 using System.Text;
+using Consul.Fast.Daemon.Config.Definitions;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Config.Build;
 
@@ -21,6 +23,8 @@ internal static class ConfigWarnings
         AddTolerated(config, reader);
         AddBootstrap(config, warnings);
         AddNodeName(config.Node.Name, warnings);
+        IEnumerable<NodeService> services = config.ServiceDefinitions.Select(ServiceConversion.ToService);
+        warnings.AddRange(services.Select(DefinitionRules.FindPortWarning).OfType<string>());
         foreach (string key in (ReadOnlySpan<string>)["encrypt_verify_incoming", "encrypt_verify_outgoing"])
         {
             if (!reader.Flag(key) || KeyringPaths.HasKey(config)) continue;

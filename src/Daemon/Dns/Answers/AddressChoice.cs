@@ -28,9 +28,13 @@ internal static class AddressChoice
         return Choose(type, isWan, service.Address, name => tagged.TryGetValue(name, out ServiceAddress address) ? address.Address : null);
     }
 
-    public static ushort GetPort(NodeService service, bool isWan) =>
-        isWan && service.TaggedAddresses is { } tagged && tagged.TryGetValue(Wan, out ServiceAddress wan) && wan.Port != 0
-            ? (ushort)wan.Port : (ushort)service.Port;
+    /// <summary>Returns null if the registered number is no port, because its low 16 bits would direct clients to another one.</summary>
+    public static ushort? GetPort(NodeService service, bool isWan)
+    {
+        long port = isWan && service.TaggedAddresses is { } tagged && tagged.TryGetValue(Wan, out ServiceAddress wan) && wan.Port != 0
+            ? wan.Port : service.Port;
+        return port is >= 0 and <= ushort.MaxValue ? (ushort)port : null;
+    }
 
     /// <summary>Parses an IP address into 4 or 16 bytes. Returns null for a host name.</summary>
     public static byte[]? Parse(string text)

@@ -31,7 +31,7 @@ internal sealed class ServiceRecords(IAliases aliases)
         foreach (CheckServiceNode instance in instances)
         {
             byte[]? address = InstanceTarget.Create(instance, datacenter, lookup).Address;
-            ushort port = lookup.Type == RecordType.Srv ? AddressChoice.GetPort(instance.Service, isWan) : (ushort)0;
+            if ((lookup.Type == RecordType.Srv ? AddressChoice.GetPort(instance.Service, isWan) : 0) is not { } port) return false;
             if (address is null || !AddressChoice.MatchesFamily(lookup.Type, address) || !seen.Add((GetKey(address), port))) return false;
         }
 
@@ -72,7 +72,7 @@ internal sealed class ServiceRecords(IAliases aliases)
         List<(AnswerPart Part, byte[] Host)>? hosts = null;
         foreach (CheckServiceNode instance in instances)
         {
-            ushort port = AddressChoice.GetPort(instance.Service, isWan);
+            if (AddressChoice.GetPort(instance.Service, isWan) is not { } port) continue;
             if (!seen.Add((instance.Node.Name, AddressChoice.Select(instance.Service, RecordType.Srv, isWan), port))) continue;
             InstanceTarget target = InstanceTarget.Create(instance, datacenter, lookup);
             byte[]? node = GetName(instance.Node, datacenter, lookup.Zone);

@@ -99,6 +99,7 @@ internal sealed class AgentServicesEndpoint(
             return;
         }
 
+        if (DefinitionRules.FindPortWarning(ServiceConversion.ToService(definition)) is { } warning) exchange.Warn(warning);
         bool replace = exchange.Query.Get("replace-existing-checks") is "" or "true";
         DefinitionError? rejection = await agent.Changes.RunAsync(
             () => agent.AddDefinition(definition, exchange.Token(), DefinitionSource.Remote, persist: true, replace));

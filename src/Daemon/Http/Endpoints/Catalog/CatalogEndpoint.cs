@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Cache;
+using Consul.Fast.Daemon.Config.Definitions;
 using Consul.Fast.Daemon.Datacenters;
 using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Json;
@@ -111,6 +112,7 @@ internal sealed class CatalogEndpoint(RpcServices services, AgentCache cache, Re
             return;
         }
 
+        if (request.Service is { } service && DefinitionRules.FindPortWarning(service) is { } warning) exchange.Warn(warning);
         exchange.RespondTrue(await services.WriteAsync(exchange, CatalogMethods.Register, request with
         {
             Datacenter = request.Datacenter.Length == 0 ? exchange.Options.Datacenter : request.Datacenter,
