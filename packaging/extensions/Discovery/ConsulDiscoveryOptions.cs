@@ -17,7 +17,7 @@ public sealed class ConsulDiscoveryOptions
 
     /// <summary>
     /// How many services have a connection over which the agent pushes changes. The others are polled every two seconds. The default is 16,
-    /// because all programs of a host share the agent's limit of 200 connections.
+    /// because all programs of a host share the agent's connection limit, which is 200 in Consul.
     /// </summary>
     public int MaxStreams { get; set; } = 16;
 

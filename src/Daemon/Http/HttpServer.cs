@@ -56,7 +56,7 @@ internal sealed class HttpServer : IAsyncDisposable
         _options = options;
         _logger = logger;
         Application = new HttpApplication(routes, options, logger, meter);
-        _limiter = new HttpConnectionLimiter(options.Limits.HttpMaxConnectionsPerClient);
+        _limiter = new HttpConnectionLimiter(options.Limits, logger);
         _tls = tls ?? TlsContext.None;
         var handshakes = new HttpsHandshakes(_tls, options.Limits.HttpsHandshakeTimeout, logger);
         _direct = new DirectServer(Application, _limiter, handshakes, HeadMax, logger);
@@ -108,7 +108,7 @@ internal sealed class HttpServer : IAsyncDisposable
     /// <summary>Applies the reloadable settings. Listeners and header limits do not change.</summary>
     public void Reload(HttpOptions options)
     {
-        _limiter.Limit = options.Limits.HttpMaxConnectionsPerClient;
+        _limiter.Reload(options.Limits);
         Application.Options = options;
     }
 

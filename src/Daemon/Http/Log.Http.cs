@@ -39,6 +39,10 @@ internal static partial class HttpLog
     [LoggerMessage(5214, LogLevel.Error, "http: proxy error: server={Server} error={Error}")]
     public static partial void MetricsServerFailed(ILogger logger, string server, string error);
 
+    [LoggerMessage(5215, LogLevel.Warning,
+        "Rejecting connections from an address that has too many; raise limits.http_max_conns_per_client: from={From} limit={Limit}")]
+    public static partial void TooManyConnections(ILogger logger, IPAddress from, int limit);
+
     [LoggerMessage(5204, LogLevel.Information, "Stopping HTTP server")]
     public static partial void Stopping(ILogger logger);
 

@@ -23,9 +23,12 @@ public sealed class ConnectionLimiter(int limit)
     /// <summary>
     /// Admits a connection, or returns false if its source is at the limit. Each success must be paired with one <see cref="Leave"/>.
     /// </summary>
-    public bool TryEnter(IPAddress source)
+    public bool TryEnter(IPAddress source) => TryEnter(source, _limit);
+
+    /// <inheritdoc cref="TryEnter(IPAddress)"/>
+    /// <param name="limit">Replaces <see cref="Limit"/> for this source.</param>
+    public bool TryEnter(IPAddress source, int limit)
     {
-        int limit = _limit;
         int open = _open.AddOrUpdate(Plain(source), 1, static (_, count) => count + 1);
         if (limit <= 0 || open <= limit) return true;
         Leave(source);

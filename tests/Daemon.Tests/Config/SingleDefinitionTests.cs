@@ -52,15 +52,19 @@ public sealed partial class SingleDefinitionTests
                 Assert.Equal(unset, Load([.. flags, $"-hcl={Wrap(key.Path, JsonSerializer.Serialize(value))}"]));
         });
 
-        static string Load(string[] flags) => Dump(new ConfigSetup().Load(flags).Config with { WithoutEffect = [] });
+        static string Load(string[] flags) => Dump(WithoutLoopbackLimit(new ConfigSetup().Load(flags).Config) with { WithoutEffect = [] });
     }
+
+    /// <summary>That limit is derived from the host's open file limit, unless <c>limits.http_max_conns_per_client</c> is set.</summary>
+    private static AgentConfig WithoutLoopbackLimit(AgentConfig config) =>
+        config with { Limits = config.Limits with { HttpMaxConnectionsPerLoopbackClient = 0 } };
 
     /// <summary>Fails if a property lacks its initializer, or reads the default of another key.</summary>
     [Fact]
     public void New_sections_equal_the_sections_of_an_unconfigured_client()
     {
         AgentConfig loaded = new ConfigSetup().Load("-data-dir=/tmp/consul-fast-none", "-advertise=127.0.0.1").Config;
-        AgentConfig withoutDerivedValues = loaded with
+        AgentConfig withoutDerivedValues = WithoutLoopbackLimit(loaded) with
         {
             Node = loaded.Node with { Name = "", DataDir = "" },
             Addresses = loaded.Addresses with { Tagged = SortedMap<string>.Empty },

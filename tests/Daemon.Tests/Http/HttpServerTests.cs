@@ -95,6 +95,19 @@ public sealed class HttpServerTests
             Assert.Equal("Consul Agent", (await RoundTripAsync(connection)).Body);
     }
 
+    [Theory]
+    [InlineData("127.0.0.1", 3)]
+    [InlineData("::1", 3)]
+    [InlineData("::ffff:127.0.0.1", 3)]
+    [InlineData("192.0.2.1", 1)]
+    public void Only_loopback_gets_the_higher_limit(string address, int expected)
+    {
+        var limiter = new HttpConnectionLimiter(
+            new() { HttpMaxConnectionsPerClient = 1, HttpMaxConnectionsPerLoopbackClient = 3 }, NullLogger.Instance);
+
+        Assert.Equal(expected, Enumerable.Range(0, 5).Count(_ => limiter.TryEnter(IPAddress.Parse(address))));
+    }
+
     [Fact]
     public async Task Limit_changes_on_reload()
     {

@@ -39,6 +39,29 @@ public sealed class DescriptorTests
     }
 
     [Fact]
+    [Trait("LinuxOnly", "needs the open file limit")]
+    public async Task Loopback_may_use_half_of_the_descriptors_by_default()
+    {
+        using Agent agent = await Agent.StartAsync(new AgentOptions { Wrapper = ["prlimit", "--nofile=800:800"] });
+        Assert.Contains("http_max_conns_per_loopback_client = 400", (await agent.Run("info")).Out, StringComparison.Ordinal);
+        byte[] query = [.. "GET /v1/kv/watched?index=1000000&wait=5m HTTP/1.1\r\nHost: x\r\n\r\n"u8];
+        var watchers = new List<Socket>();
+        try
+        {
+            while (watchers.Count < 230) watchers.Add(await ConnectAsync(agent, query));
+            using var other = new Api($"http://{agent.HttpAddress}");
+            (await other.Put("/v1/kv/other", "1")).Expect(200);
+
+            while (watchers.Count < 400) watchers.Add(await ConnectAsync(agent, query));
+            await Until.True(() => agent.Output.Text.Contains("from=127.0.0.1 limit=400", StringComparison.Ordinal), "the rejection");
+        }
+        finally
+        {
+            watchers.ForEach(static socket => socket.Dispose());
+        }
+    }
+
+    [Fact]
     public async Task Pipelining_client_does_not_starve_others()
     {
         using Agent agent = await Agent.StartAsync(new AgentOptions { Config = Unlimited });

@@ -137,6 +137,8 @@ public sealed class RobustnessTests(RobustnessTests.WideAgent wide) : IClassFixt
             Assert.Equal("HTTP/1.1 429 Too Many Requests\r\nContent-Type: text/plain\r\nContent-Length: 81\r\nConnection: close\r\n\r\n"
                 + "Your IP is issuing too many concurrent connections, please rate limit your calls\n", response);
             OverloadTableTests.AssertRow("limits.http_max_conns_per_client", response);
+            await Until.True(
+                () => agent.Output.Text.Contains("http_max_conns_per_client: from=127.0.0.1 limit=20", StringComparison.Ordinal), "the log line");
         }
         finally
         {

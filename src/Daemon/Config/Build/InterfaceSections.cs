@@ -12,6 +12,7 @@ namespace Consul.Fast.Daemon.Config.Build;
 internal static class InterfaceSections
 {
     private const int DnsPort = 53;
+    private const string HttpConnectionsKey = "limits.http_max_conns_per_client";
     private const string GrpcConnectionsKey = "limits.grpc_max_conns_per_client";
 
     /// <summary>The longest timeout that a timer of the runtime accepts is about 49 days.</summary>
@@ -83,7 +84,8 @@ internal static class InterfaceSections
         if (maxDelay <= TimeSpan.Zero) throw new ConfigException("limits.overload_max_delay must be strictly positive");
         return new LimitConfig
         {
-            HttpMaxConnectionsPerClient = reader.Int("limits.http_max_conns_per_client"),
+            HttpMaxConnectionsPerClient = reader.Int(HttpConnectionsKey),
+            HttpMaxConnectionsPerLoopbackClient = reader.Has(HttpConnectionsKey) ? 0 : OpenFileLimit.GetDefaultLoopbackConnections(),
             HttpsHandshakeTimeout = reader.Duration("limits.https_handshake_timeout"),
             RpcHandshakeTimeout = reader.Duration("limits.rpc_handshake_timeout"),
             RpcMaxConnectionsPerClient = reader.Int("limits.rpc_max_conns_per_client"),

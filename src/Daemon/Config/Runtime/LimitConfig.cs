@@ -8,6 +8,9 @@ internal sealed record LimitConfig
     /// <summary>Maximum connections per client address across all HTTP listeners; 0 for no limit.</summary>
     public int HttpMaxConnectionsPerClient { get; init; } = KeyDefaults.Int("limits.http_max_conns_per_client");
 
+    /// <summary>The limit for a loopback address, which all programs of a host share. Never below the limit for other addresses.</summary>
+    public int HttpMaxConnectionsPerLoopbackClient { get => Math.Max(field, HttpMaxConnectionsPerClient); init; }
+
     public TimeSpan HttpsHandshakeTimeout { get; init; } = KeyDefaults.Duration("limits.https_handshake_timeout");
 
     public TimeSpan RpcHandshakeTimeout { get; init; } = KeyDefaults.Duration("limits.rpc_handshake_timeout");

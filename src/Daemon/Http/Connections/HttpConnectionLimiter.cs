@@ -1,6 +1,9 @@
 using System.Net;
+using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Net;
 using Consul.Fast.Net.Transport;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Http;
 
@@ -8,7 +11,7 @@ namespace Consul.Fast.Daemon.Http;
 /// Limits the connections per source address. A connection over the limit immediately gets a fixed 429 response and is closed. Clients on
 /// Unix sockets are not counted. Thread safe.
 /// </summary>
-internal sealed class HttpConnectionLimiter(int limit)
+internal sealed class HttpConnectionLimiter(LimitConfig limits, ILogger logger)
 {
     private static readonly TimeSpan WriteBudget = TimeSpan.FromMilliseconds(10);
 
@@ -18,19 +21,23 @@ internal sealed class HttpConnectionLimiter(int limit)
         .. "Your IP is issuing too many concurrent connections, please rate limit your calls\n"u8,
     ];
 
-    private readonly ConnectionLimiter _limiter = new(limit);
+    private readonly ConnectionLimiter _limiter = new(limit: 0);
+    private readonly LogThrottle _rejections = LogThrottle.OncePer(TimeSpan.FromMinutes(1), TimeProvider.System);
+    private volatile LimitConfig _limits = limits;
 
-    /// <summary>0 means no limit; a change applies to later connections.</summary>
-    public int Limit
-    {
-        get => _limiter.Limit;
-        set => _limiter.Limit = value;
-    }
+    /// <summary>Applies new limits to later connections.</summary>
+    public void Reload(LimitConfig newLimits) => _limits = newLimits;
 
     /// <summary>
     /// Counts a connection from an address, or returns false if the limit is reached. On success, the caller must call <c>Leave</c> later.
     /// </summary>
-    public bool TryEnter(IPAddress address) => _limiter.TryEnter(address);
+    public bool TryEnter(IPAddress address)
+    {
+        int limit = IPAddress.IsLoopback(address) ? _limits.HttpMaxConnectionsPerLoopbackClient : _limits.HttpMaxConnectionsPerClient;
+        if (_limiter.TryEnter(address, limit)) return true;
+        if (_rejections.ShouldLog()) HttpLog.TooManyConnections(logger, address, limit);
+        return false;
+    }
 
     public void Leave(IPAddress address) => _limiter.Leave(address);
 
