@@ -19,6 +19,9 @@ internal sealed class PoolEvents(ILogger logger, ForeignServerFilter? border = n
     /// <summary>Raised when a user event arrives.</summary>
     public event Action<UserPoolEvent>? UserEventFired;
 
+    /// <inheritdoc cref="RefutedEvent"/>
+    public event Action? Refuted;
+
     /// <summary>Completes when the pool's node stops.</summary>
     public Task Reading => _reading;
 
@@ -32,6 +35,7 @@ internal sealed class PoolEvents(ILogger logger, ForeignServerFilter? border = n
             {
                 if (memberEvent is MemberEvent member) Publish(member);
                 else if (memberEvent is UserPoolEvent fired) UserEventFired?.Invoke(fired);
+                else if (memberEvent is RefutedEvent) Refuted?.Invoke();
             }
             catch (Exception ex)
             {

@@ -161,6 +161,7 @@ internal sealed partial class NodeLoop : IGossipOutput
 
     void IGossipOutput.Warn(in Warning warning)
     {
+        if (warning.Kind == WarningKind.Refuted) _events.Add(new RefutedEvent());
         if (warning.Kind == WarningKind.NameConflict) ReportConflict(warning);
         else if (warning.Kind is WarningKind.MergeRefused or WarningKind.IncompatibleVersions) return; // Logged by MergeRefused.
         else if (warning.Kind == WarningKind.Refuted) Log.Refuted(_logger);

@@ -40,5 +40,8 @@ public sealed record QueryPoolEvent(ulong LTime, string Name, ReadOnlyMemory<byt
     public Task<string?> RespondAsync(ReadOnlyMemory<byte> payload) => Responder(payload);
 }
 
+/// <summary>The local node refuted a message about itself, such as that it is suspect or dead.</summary>
+public sealed record RefutedEvent : PoolEvent;
+
 /// <summary>The local node lost a name conflict vote and must shut down.</summary>
 public sealed record NameLostEvent : PoolEvent;
