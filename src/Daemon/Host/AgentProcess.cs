@@ -269,6 +269,8 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         _pools.WanEvents.MemberChanged += _poolMetrics.OnMemberEvent;
         _pools.LanEvents.UserEventFired += _poolMetrics.OnUserEvent;
         _pools.Announcements.LeaderElected += _local.Agent.Syncer.TriggerFullFromLeader;
+        // While the agent was unreachable, its node may have been deregistered, or a snapshot restored.
+        _pools.LanEvents.Refuted += _local.Agent.Syncer.TriggerFullFromLeader;
     }
 
     private ServerNode CreateServer()
@@ -363,6 +365,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         if (IsServer) PoolLog.ServerLeaves(_logger);
         else PoolLog.ClientLeaves(_logger);
         await _join.DisposeAsync();
+        await _local.Agent.Syncer.CloseAsync();
         await _role.LeaveAsync(_pools);
     }
 

@@ -16,6 +16,7 @@ public sealed class StateSyncerTests : IAsyncLifetime, IDisposable
     {
         Full = TimeSpan.FromHours(1),
         Retry = TimeSpan.FromHours(1),
+        Outage = TimeSpan.FromHours(1),
         ServerUp = TimeSpan.Zero,
     };
 
@@ -62,6 +63,38 @@ public sealed class StateSyncerTests : IAsyncLifetime, IDisposable
     [InlineData(512, 3)]
     [InlineData(8192, 7)]
     public void Scale_grows_with_the_logarithm_of_the_cluster(int members, int scale) => Assert.Equal(scale, StateSyncer.Scale(members));
+
+    [Theory]
+    [InlineData(3)]
+    [InlineData(1000)]
+    [InlineData(5000)]
+    [InlineData(50_000)]
+    public void Retries_after_an_outage_have_a_bounded_rate_in_any_cluster(int members)
+    {
+        var (intervals, random) = (new SyncIntervals(), new Random(Samples.Seed));
+        int[] retriesPerSecond = new int[600];
+        for (int agent = 0; agent < members; agent++)
+        {
+            for (double at = Draw(); at < retriesPerSecond.Length; at += Draw()) retriesPerSecond[(int)at]++;
+        }
+
+        Assert.InRange(retriesPerSecond.Average(), 0.5, 500);
+        Assert.InRange(retriesPerSecond.Max(), 1, 800);
+
+        double Draw() => intervals.GetOutageDelay(members, random.NextDouble()).TotalSeconds;
+    }
+
+    [Fact]
+    public async Task Changes_are_synced_after_the_agent_token_was_deleted()
+    {
+        StateSyncer syncer = Start(Slow);
+        await syncer.Settled.WaitAsync(Until.Deadline);
+        _catalog.FailRead = static () => "ACL not found";
+        syncer.TriggerFull();
+        await Until.True(() => syncer.Rejection is not null, "the full sync to fail");
+        _state.AddService(new NodeService { Id = "web", Service = "web" }, "own-token");
+        await Until.True(() => _catalog.Service("web") is not null, "the change arrives");
+    }
 
     [Fact]
     public async Task Local_change_is_synced_immediately()
@@ -111,7 +144,7 @@ public sealed class StateSyncerTests : IAsyncLifetime, IDisposable
     {
         bool fail = true;
         _catalog.FailRead = () => Interlocked.Increment(ref _reads) > 0 && Volatile.Read(ref fail) ? "No cluster leader" : null;
-        Start(new SyncIntervals { Full = TimeSpan.FromMilliseconds(20), Retry = TimeSpan.FromMilliseconds(20), ServerUp = TimeSpan.Zero });
+        Start(new SyncIntervals { Full = TimeSpan.FromMilliseconds(20), Outage = TimeSpan.FromMilliseconds(20), ServerUp = TimeSpan.Zero });
         await Until.True(() => Volatile.Read(ref _reads) > 3, "several tries");
         Assert.Null(_catalog.Node);
         Volatile.Write(ref fail, false);

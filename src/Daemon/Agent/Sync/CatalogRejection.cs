@@ -15,18 +15,25 @@ internal static class CatalogRejection
     private static readonly string[] Outages =
     [
         RpcErrors.NoLeader, RpcErrors.LeaderNotTracked, RpcErrors.NoServers, RpcErrors.NotReady, RpcErrors.NoPathToDatacenter,
-        RpcErrors.RateLimited, RpcErrors.LeadFailed, RpcErrors.PoolShutdown, RpcErrors.Canceled, RpcErrors.EndOfFile,
+        RpcErrors.LeadFailed, RpcErrors.PoolShutdown, RpcErrors.Canceled, RpcErrors.EndOfFile,
         RaftErrors.NotLeader, RaftErrors.LeadershipLost, RaftErrors.Shutdown, RaftErrors.EnqueueTimeout,
-        RaftErrors.SnapshotRestored, RaftErrors.TransferInProgress,
+        RaftErrors.SnapshotRestored, RaftErrors.TransferInProgress, RpcErrors.RetryTooOld,
         "timeout", "stream closed", "session shutdown", "connection refused", "connection reset by peer", "broken pipe",
-        "no space left on device", "input/output error",
+        "no space left on device", "input/output error", "read-only file system", "i/o deadline reached", "no route to host",
+        "network is unreachable", "connection timed out",
     ];
 
     /// <summary>Returns true if the error would affect every item, in which case the sync pass ends and is retried as a whole.</summary>
     public static bool IsOutage(string error) =>
-        error.StartsWith(RpcErrors.GettingClientPrefix, StringComparison.Ordinal)
+        IsOverload(error)
+        || error.StartsWith(RpcErrors.GettingClientPrefix, StringComparison.Ordinal)
         || error.StartsWith(RpcErrors.MakingCallPrefix + RpcErrors.GettingClientPrefix, StringComparison.Ordinal)
         || Outages.Any(outage => error.EndsWith(outage, StringComparison.Ordinal));
+
+    /// <summary>Returns true for the outages that quick retries would prolong.</summary>
+    public static bool IsOverload(string error) =>
+        error.EndsWith(RpcErrors.RateLimited, StringComparison.Ordinal) || RpcErrors.IsRetryLater(error)
+        || RpcErrors.IsRetryElsewhere(error) || error.EndsWith("requests in flight", StringComparison.Ordinal);
 
     /// <summary>Returns true if the item to deregister does not exist.</summary>
     public static bool IsUnknown(string error) =>

@@ -32,6 +32,8 @@ internal sealed class CatalogSync(
     /// <summary>Whether the catalog node has a locality that this agent lacks. Written while holding <c>_turn</c>.</summary>
     private bool _removesLocality;
 
+    private volatile bool _isClosed;
+
     /// <summary>Resolves the accessor IDs of denied tokens for the log.</summary>
     public ITokenResolver Callers { private get; init; } = OpenAccess.Instance;
 
@@ -76,8 +78,17 @@ internal sealed class CatalogSync(
         }
     }
 
+    /// <summary>Makes all further passes do nothing, and waits for the write in flight.</summary>
+    public async Task CloseAsync(CancellationToken cancellation)
+    {
+        _isClosed = true;
+        await _turn.WaitAsync(cancellation).ConfigureAwait(false);
+        _turn.Release();
+    }
+
     private async Task<string?> CompareAsync(bool allowStale, CancellationToken cancellation)
     {
+        if (_isClosed) return null;
         NodeSpecificRequest Request() => ReadRequest(allowStale, cancellation);
         RpcResult<NodeServiceList> known = await services.CallAsync(CatalogMethods.NodeServiceList, Request()).ConfigureAwait(false);
         if (known.Error is not null) return known.Error;
@@ -106,6 +117,7 @@ internal sealed class CatalogSync(
 
     private async Task<string?> RepairAllAsync(CancellationToken cancellation)
     {
+        if (_isClosed) return null;
         if (await SyncNodeInfoAsync().ConfigureAwait(false) is { } nodeError) return nodeError;
         if (state.WantsTags)
         {
@@ -166,6 +178,7 @@ internal sealed class CatalogSync(
     /// <returns>An error that ends the whole pass, or null.</returns>
     private async Task<string?> SyncAsync(SyncWork work)
     {
+        if (_isClosed) return null;
         if (work.Action == SyncAction.None)
         {
             if (work.IsCheck) logger.CheckInSync(work.Id);

@@ -1,25 +1,13 @@
 using System.Threading.Channels;
+using Consul.Fast.Net;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Agent.Sync;
 
 /// <summary>
-/// The anti-entropy intervals. Each wait is the base interval plus a random stagger of up to the base interval times the cluster's scale
-/// factor.
+/// Schedules anti-entropy: periodic full syncs, a partial sync on each change, and no syncs while paused. A failed sync is retried as a
+/// full sync, because the outcome of its last write is unknown. Thread safe.
 /// </summary>
-internal sealed record SyncIntervals
-{
-    /// <summary>The interval between full syncs.</summary>
-    public TimeSpan Full { get; init; } = TimeSpan.FromSeconds(60);
-
-    /// <summary>The retry interval after a failed full sync.</summary>
-    public TimeSpan Retry { get; init; } = TimeSpan.FromSeconds(15);
-
-    /// <summary>The maximum random delay after a new server is seen, before scaling.</summary>
-    public TimeSpan ServerUp { get; init; } = TimeSpan.FromSeconds(3);
-}
-
-/// <summary>Schedules anti-entropy: periodic full syncs, a partial sync on each change, and no syncs while paused. Thread safe.</summary>
 /// <param name="clusterSize">Returns the size of the LAN pool. Agents in larger clusters sync less often.</param>
 internal sealed class StateSyncer(CatalogSync sync, SyncIntervals intervals, Func<int> clusterSize, TimeProvider time, ILogger logger)
 {
@@ -30,6 +18,9 @@ internal sealed class StateSyncer(CatalogSync sync, SyncIntervals intervals, Fun
     /// </summary>
     private const int EarlyRetriesMax = 4;
 
+    /// <summary>Limits the delay of a leave. The leader's periodic reconciliation undoes a write that takes longer.</summary>
+    private static readonly TimeSpan s_closeTimeout = TimeSpan.FromSeconds(1);
+
     private readonly Channel<bool> _wake = Channel.CreateBounded<bool>(new BoundedChannelOptions(1)
     {
         FullMode = BoundedChannelFullMode.DropWrite,
@@ -37,6 +28,7 @@ internal sealed class StateSyncer(CatalogSync sync, SyncIntervals intervals, Fun
     });
 
     private readonly TaskCompletionSource _settled = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly LogThrottle _failures = LogThrottle.OncePer(intervals.Retry, time);
     private volatile bool _hasSynced;
     private int _changesWanted;
     private int _fullWanted;
@@ -45,12 +37,8 @@ internal sealed class StateSyncer(CatalogSync sync, SyncIntervals intervals, Fun
     private int _earlyRetries;
     private volatile string? _rejection;
 
-    private enum Event
-    {
-        Timer,
-        Full,
-        Changes,
-    }
+    /// <summary>The error of a partial sync that failed in an outage, until the next full sync starts.</summary>
+    private volatile string? _outage;
 
     /// <summary>True if a change was signaled that the loop has not processed yet.</summary>
     internal bool IsChangeWaiting => Volatile.Read(ref _changesWanted) != 0;
@@ -90,6 +78,16 @@ internal sealed class StateSyncer(CatalogSync sync, SyncIntervals intervals, Fun
         if (await sync.SyncChangesAsync(cancellation).ConfigureAwait(false) is not { } error) return;
         LogLevel level = GetLevel(error);
         logger.PartialSyncFailed(level, error);
+        if (!CatalogRejection.IsOutage(error)) return;
+        _outage = error;
+        Trigger(ref _leaderWanted);
+    }
+
+    /// <summary>Ends syncing permanently. Call it before the agent leaves, because any write would register its node again.</summary>
+    public async Task CloseAsync()
+    {
+        using var timeout = new CancellationTokenSource(s_closeTimeout, time);
+        await sync.CloseAsync(timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Runs the sync loop until cancelled.</summary>
@@ -98,18 +96,11 @@ internal sealed class StateSyncer(CatalogSync sync, SyncIntervals intervals, Fun
         logger.StartedSyncer();
         try
         {
+            TimeSpan delay = TimeSpan.Zero;
             while (true)
             {
-                while (true)
-                {
-                    // Resume signals a change, which wakes this loop, so an overdue full sync runs as soon as the pause ends.
-                    bool paused = Volatile.Read(ref _pauses) > 0;
-                    if (!paused && await TrySyncFullAsync(stop).ConfigureAwait(false)) break;
-                    Event retry = await WaitAsync(Stagger(intervals.Retry), withChanges: paused, stop).ConfigureAwait(false);
-                    if (retry == Event.Full) await DelayAfterServerUpAsync(stop).ConfigureAwait(false);
-                }
-
-                await SyncChangesUntilFullAsync(stop).ConfigureAwait(false);
+                await SyncChangesUntilFullAsync(delay, stop).ConfigureAwait(false);
+                delay = GetDelayAfter(await SyncFullAsync(stop).ConfigureAwait(false));
             }
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
@@ -122,66 +113,89 @@ internal sealed class StateSyncer(CatalogSync sync, SyncIntervals intervals, Fun
     internal static int Scale(int members) =>
         members <= ScaleThreshold ? 1 : (int)Math.Ceiling(Math.Log2(members) - Math.Log2(ScaleThreshold)) + 1;
 
-    private async Task<bool> TrySyncFullAsync(CancellationToken stop)
+    private async Task<string?> SyncFullAsync(CancellationToken stop)
     {
         // This full sync covers all changes up to this point.
         Volatile.Write(ref _fullWanted, 0);
+        _outage = null;
         bool allowStale = Interlocked.Exchange(ref _leaderWanted, 0) == 0;
         string? error = await sync.SyncFullAsync(stop, allowStale).ConfigureAwait(false);
         _rejection = error is null || CatalogRejection.IsOutage(error) ? null : error;
-        _hasSynced |= error is null;
-        if (error is null) return true;
+        if (error is null)
+        {
+            _hasSynced = true;
+            _failures.Reset();
+            return null;
+        }
+
+        if (!allowStale) Volatile.Write(ref _leaderWanted, 1);
+        // Services and checks have their own tokens, so their changes do not depend on the agent token.
+        if (RpcErrors.IsAclDenied(error)) TriggerChanges();
         LogLevel level = GetLevel(error);
-        logger.FullSyncFailed(level, error);
-        return false;
+        if (_failures.ShouldLog(error)) logger.FullSyncFailed(level, error);
+        return error;
     }
 
     /// <summary>An agent that starts before its cluster has formed is healthy.</summary>
     private LogLevel GetLevel(string error) => !_hasSynced && RpcErrors.IsNoCluster(error) ? LogLevel.Warning : LogLevel.Error;
 
-    private async Task SyncChangesUntilFullAsync(CancellationToken stop)
+    /// <summary>Returns the time from a sync with this result to the next full sync.</summary>
+    private TimeSpan GetDelayAfter(string? error)
     {
-        long start = time.GetTimestamp();
+        if (error is not null)
+        {
+            return CatalogRejection.IsOutage(error) && !CatalogRejection.IsOverload(error)
+                ? intervals.GetOutageDelay(clusterSize(), Random.Shared.NextDouble()) : Stagger(intervals.Retry);
+        }
+
         bool retriesEarly = _earlyRetries < EarlyRetriesMax && sync.IsNodeDenied;
         if (retriesEarly) _earlyRetries++;
-        TimeSpan period = Stagger(retriesEarly ? intervals.Retry : intervals.Full);
-        while (true)
-        {
-            switch (await WaitAsync(period - time.GetElapsedTime(start), withChanges: true, stop).ConfigureAwait(false))
-            {
-                case Event.Timer:
-                    return;
-                case Event.Full:
-                    await DelayAfterServerUpAsync(stop).ConfigureAwait(false);
-                    return;
-                default:
-                    if (Volatile.Read(ref _pauses) == 0) await SyncChangesNowAsync(stop).ConfigureAwait(false);
-                    break;
-            }
-        }
+        return Stagger(retriesEarly ? intervals.Retry : intervals.Full);
     }
 
-    private async Task<Event> WaitAsync(TimeSpan wait, bool withChanges, CancellationToken stop)
+    /// <summary>Runs partial syncs until a full sync is due: after the period, or earlier after a request or a failure.</summary>
+    private async Task SyncChangesUntilFullAsync(TimeSpan period, CancellationToken stop)
     {
-        using var timeout = new CancellationTokenSource(wait > TimeSpan.Zero ? wait : TimeSpan.Zero, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, stop);
+        long start = time.GetTimestamp();
+        // Each delay is drawn once. The shortest of many draws would no longer spread the agents.
+        TimeSpan? requested = null, retry = null;
         while (true)
         {
-            if (Interlocked.Exchange(ref _fullWanted, 0) != 0) return Event.Full;
-            if (withChanges && Interlocked.Exchange(ref _changesWanted, 0) != 0) return Event.Changes;
-            if (_hasSynced) _settled.TrySetResult();
-            try
+            stop.ThrowIfCancellationRequested();
+            TimeSpan now = time.GetElapsedTime(start);
+            if (Volatile.Read(ref _fullWanted) != 0) requested ??= now + RandomPart(intervals.ServerUp);
+            if (_outage is { } error) retry ??= now + GetDelayAfter(error);
+            if (requested < period) period = requested.Value;
+            if (retry < period) period = retry.Value;
+            if (now >= period && Volatile.Read(ref _pauses) == 0) return;
+            if (Interlocked.Exchange(ref _changesWanted, 0) != 0)
             {
-                await _wake.Reader.ReadAsync(either.Token).ConfigureAwait(false);
+                // Until the first comparison, a restored result could overwrite a newer one in the catalog.
+                if (_hasSynced && Volatile.Read(ref _pauses) == 0) await SyncChangesNowAsync(stop).ConfigureAwait(false);
+                continue;
             }
-            catch (OperationCanceledException) when (!stop.IsCancellationRequested)
-            {
-                return Event.Timer;
-            }
+
+            if (_hasSynced && requested is null) _settled.TrySetResult();
+            // Resume signals a change, so an overdue full sync runs as soon as the pause ends.
+            if (!await WaitAsync(now < period ? period - now : Timeout.InfiniteTimeSpan, stop).ConfigureAwait(false)) period = now;
         }
     }
 
-    private Task DelayAfterServerUpAsync(CancellationToken stop) => Task.Delay(RandomPart(intervals.ServerUp), time, stop);
+    /// <summary>Waits for a trigger. Returns false after the timeout.</summary>
+    private async Task<bool> WaitAsync(TimeSpan wait, CancellationToken stop)
+    {
+        using var timeout = new CancellationTokenSource(wait, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, stop);
+        try
+        {
+            await _wake.Reader.ReadAsync(either.Token).ConfigureAwait(false);
+            return true;
+        }
+        catch (OperationCanceledException) when (!stop.IsCancellationRequested)
+        {
+            return false;
+        }
+    }
 
     private TimeSpan Stagger(TimeSpan period) => period + RandomPart(period);
 
