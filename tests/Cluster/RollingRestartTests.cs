@@ -4,7 +4,7 @@ using System.Text.Json;
 
 namespace Consul.Fast.Cluster.Tests;
 
-/// <summary>The checks connect to real sockets on loopback. Their interval is so long that only the first run of each process happens.</summary>
+/// <summary>The checks connect to real sockets on loopback. Their interval is so long that only the first runs of each process happen.</summary>
 public sealed class RollingRestartTests
 {
     private const int ServicesPerClient = 20, DeadPerClient = 2;

@@ -6,6 +6,9 @@ namespace Consul.Fast.Daemon.Checks;
 internal interface ICheckNotifier
 {
     void UpdateCheck(string checkId, string status, string output);
+
+    /// <summary>Returns whether a check's status is from the previous process, and no result has confirmed it.</summary>
+    bool HasOnlyRestoredResult(string checkId) => false;
 }
 
 /// <summary>The local agent state that alias checks read.</summary>

@@ -7,14 +7,16 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Checks;
 
 /// <summary>
-/// A check that runs one interval after its previous run finished; <see cref="FirstRuns"/> schedules the first run. The object
-/// is its own timer entry, scheduled for the next run or, during a run, for the timeout. It holds no thread between runs.
+/// A check that runs one interval after its previous run finished; <see cref="FirstRuns"/> and <see cref="RunSchedule"/> plan its
+/// first runs. The object is its own timer entry, scheduled for the next run or, during a run, for the timeout. It holds no thread between
+/// runs.
 /// </summary>
 internal abstract class PeriodicCheck : TimerEntry, IRunningCheck, IThreadPoolWorkItem
 {
     private readonly Lock _gate = new();
     private readonly StatusHandler _handler;
     private readonly TimeSpan _interval;
+    private readonly RunSchedule _schedule;
     private CancellationTokenSource? _deadline;
     private CheckRun? _lastRun;
 
@@ -39,6 +41,7 @@ internal abstract class PeriodicCheck : TimerEntry, IRunningCheck, IThreadPoolWo
             _interval = environment.MinInterval;
         }
 
+        _schedule = new RunSchedule(_interval, environment.MinInterval);
         _handler = new StatusHandler(environment.Notifier, environment.Logger, type);
     }
 
@@ -117,6 +120,7 @@ internal abstract class PeriodicCheck : TimerEntry, IRunningCheck, IThreadPoolWo
             if (_stopped) return;
             _lastRun = new CheckRun(_started!.Value, Environment.Wheel.Time.GetElapsedTime(_started.Value), status, output);
             _handler.Update(status, output);
+            _schedule.Record(isSuccess: status != CheckStatus.Critical, _handler.IsBelowThreshold);
         }
     }
 
@@ -179,6 +183,6 @@ internal abstract class PeriodicCheck : TimerEntry, IRunningCheck, IThreadPoolWo
     {
         TimeSpan age = _started is { } started ? Environment.Wheel.Time.GetElapsedTime(started) : Environment.MinInterval;
         TimeSpan earliest = age < Environment.MinInterval ? Environment.MinInterval - age : TimeSpan.Zero;
-        Environment.Wheel.Schedule(this, _awaitingNext is null ? _interval : earliest);
+        Environment.Wheel.Schedule(this, _awaitingNext is null ? _schedule.PlanNext(Random.Shared.NextDouble()) : earliest);
     }
 }

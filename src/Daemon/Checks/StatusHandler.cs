@@ -12,6 +12,9 @@ internal sealed class StatusHandler(ICheckNotifier notifier, ILogger logger, Che
     private long _successes = IsSuccess(check.Status) ? check.SuccessBeforePassing : 0;
     private long _failures = IsSuccess(check.Status) ? 0 : check.FailuresBeforeCritical;
 
+    /// <summary>Whether the last result needs more of its kind to take effect.</summary>
+    public bool IsBelowThreshold => _successes > 0 ? _successes < check.SuccessBeforePassing : _failures < check.FailuresBeforeCritical;
+
     public void Update(string status, string output)
     {
         if (IsSuccess(status))
@@ -30,6 +33,8 @@ internal sealed class StatusHandler(ICheckNotifier notifier, ILogger logger, Che
         {
             _failures = Math.Min(_failures, long.MaxValue - 1) + 1;
             _successes = 0;
+            // The service may have ended together with the previous agent process.
+            if (notifier.HasOnlyRestoredResult(check.CheckId)) _failures = check.FailuresBeforeCritical;
             if (_failures < check.FailuresBeforeCritical)
             {
                 logger.CheckBelowFailureThreshold(check.CheckId, status, _failures, check.FailuresBeforeCritical);

@@ -6,7 +6,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Agent;
 
-/// <summary>Tests which check results an agent takes over from its previous process. No periodic check runs, because its clock stands.</summary>
+/// <summary>Tests which check results an agent takes over from its previous process. Its clock stands unless a test advances it.</summary>
 public sealed class RestartedCheckTests : AsyncDisposableTest
 {
     private static readonly CheckType s_tcp = new() { CheckId = "c", Name = "c", Tcp = "127.0.0.1:1", IntervalNs = Nanoseconds(3600) };
@@ -92,6 +92,19 @@ public sealed class RestartedCheckTests : AsyncDisposableTest
 
         _agent.Agent.State.Compare(nodeIsSame: true, [], [_agent.Check("c") with { Status = reported, Output = "reported" }]);
         Assert.Equal((status, output), (Status, _agent.Check("c").Output));
+    }
+
+    [Fact]
+    public async Task First_failure_overrules_a_restored_result_despite_the_threshold()
+    {
+        CheckType check = s_tcp with { Tcp = "without-port", FailuresBeforeCritical = 1000 };
+        await RestartAsync(check);
+        _agent!.Agent.State.UpdateCheck("c", CheckStatus.Passing, "");
+        await RestartAsync(check);
+        _agent.Agent.State.Compare(nodeIsSame: true, [], [_agent.Check("c")]);
+        Assert.Equal(CheckStatus.Passing, Status);
+
+        await _agent.Time.AdvanceUntil(TimeSpan.FromSeconds(1), () => Status == CheckStatus.Critical);
     }
 
     [Fact]

@@ -123,8 +123,11 @@ internal sealed class CheckEntry : LocalEntry
     /// <summary>True once the check has run or has received an external result.</summary>
     public bool HasResult { get; set; }
 
-    /// <summary>True while the status is from the previous process, and has been neither renewed nor compared with the catalog.</summary>
+    /// <summary>True while the status is from the previous process.</summary>
     public bool IsRestored { get; set; }
+
+    /// <summary>True once a restored status has been compared with the catalog's.</summary>
+    public bool IsCompared { get; set; }
 
     /// <summary>Set while the sync of an output-only change is deferred.</summary>
     public DeferredSync? Deferred { get; set; }

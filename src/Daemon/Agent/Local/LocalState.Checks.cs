@@ -78,6 +78,11 @@ internal sealed partial class LocalState : ICheckNotifier, IAliasSource
         }
     }
 
+    public bool HasOnlyRestoredResult(string checkId)
+    {
+        lock (_gate) return _checks.GetValueOrDefault(checkId) is { IsRestored: true };
+    }
+
     /// <summary>Sets the proxy port through which a check reaches its service; 0 for none.</summary>
     public void SetExposedPort(string checkId, long port)
     {
@@ -163,6 +168,7 @@ internal sealed partial class LocalState : ICheckNotifier, IAliasSource
             CriticalSince = check.Status == CheckStatus.Critical ? old?.CriticalSince : null,
             HasResult = old?.HasResult ?? false,
             IsRestored = old?.IsRestored ?? false,
+            IsCompared = old?.IsCompared ?? false,
             Revision = (old?.Revision ?? 0) + 1,
         };
         if (old is { Check: not null } && RecordComparison.Same(check, old.Check)) entry.Continue(old);

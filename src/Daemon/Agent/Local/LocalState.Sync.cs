@@ -86,6 +86,11 @@ internal sealed partial class LocalState
         lock (_gate) return Ids(_checks, all);
     }
 
+    public bool IsCheckInSync(string id)
+    {
+        lock (_gate) return _checks.GetValueOrDefault(id) is { InSync: true };
+    }
+
     /// <summary>Returns the pending sync work for a service. Checks that use the same token are sent in the same request.</summary>
     /// <param name="getToken">Selects an operation's token, given the token that the item was registered with.</param>
     public SyncWork? ServiceWork(string id, Func<SyncAction, string, string> getToken)
@@ -312,7 +317,8 @@ internal sealed partial class LocalState
     private bool TryAdoptResult(HealthCheck remote)
     {
         if (_checks.GetValueOrDefault(remote.CheckId) is not { IsRestored: true, Deleted: false, Check: { } local } entry) return false;
-        entry.IsRestored = false;
+        if (entry.IsCompared) return false;
+        entry.IsCompared = true;
         bool isWorse = remote.Status == CheckStatus.Critical || (remote.Status, local.Status) is (CheckStatus.Warning, CheckStatus.Passing);
         if (!isWorse && remote.Status != local.Status) return false;
         entry.Check = local with { Status = remote.Status, Output = DiscardCheckOutput ? "" : remote.Output };
