@@ -44,7 +44,7 @@ public sealed class BlockingCallTests
         [("src/Daemon/Cache/AgentCache.cs::TryGet", Waits)] = "checked to be complete",
         [("src/Daemon/Rpc/GuardedMethod.cs::CallAsync", Waits)] = "checked to be complete",
         [("src/Daemon/Rpc/GuardedMethod.cs::Invoke", Waits)] = "checked to be complete",
-        [("src/Daemon/Agent/Persistence/TtlWrite.cs::Covers", Waits)] = "checked to be complete",
+        [("src/Daemon/Agent/Persistence/TtlWrite.cs::HasFailed", Waits)] = "checked to be complete",
         [("src/Daemon/Http/AgentAuthorization.cs::WithAuthorizer", Waits)] = "checked to be complete",
         [("src/Gossip/Transport/PacketSender.cs::Land", Waits)] = "checked to be complete",
         [("src/Net/Datagrams/SocketDatagramEndpoint.Receive.cs", Waits)] = "called back when it is complete",

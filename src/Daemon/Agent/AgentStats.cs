@@ -13,7 +13,7 @@ internal static class AgentStats
     public static async Task<IReadOnlyList<StatGroup>> AllAsync(LocalAgent agent, IAgentControl control, ApiVersion version) =>
     [
         .. (await control.StatsAsync()).Append(Agent(agent)).Append(Build(version)).Append(Runtime()).Concat(GetRejected(agent))
-            .OrderBy(static group => group.Name, StringComparer.Ordinal),
+            .Concat(await GetDiskErrorsAsync(agent)).OrderBy(static group => group.Name, StringComparer.Ordinal),
     ];
 
     private static StatGroup Agent(LocalAgent agent) => new("agent",
@@ -30,6 +30,15 @@ internal static class AgentStats
         List<KeyValuePair<string, string>> rejections = agent.State.Rejections();
         if (agent.Syncer.Rejection is { } whole) rejections.Add(new("everything", whole));
         return rejections.Count == 0 ? [] : [new StatGroup("catalog_refuses", rejections)];
+    }
+
+    /// <summary>Returns the group of the data directory's errors. The group is omitted if there are none.</summary>
+    private static async Task<StatGroup[]> GetDiskErrorsAsync(LocalAgent agent)
+    {
+        List<KeyValuePair<string, string>> errors = [];
+        if (agent.StorageError is { } pending) errors.Add(new("pending_changes", pending));
+        if (agent.Disk is { } disk && await disk.FindErrorAsync() is { } error) errors.Add(new("write_error", error));
+        return errors.Count == 0 ? [] : [new StatGroup("data_dir", errors)];
     }
 
     private static StatGroup Build(ApiVersion version) => new("build",

@@ -1,8 +1,6 @@
-using System.Runtime.CompilerServices;
 using Consul.Fast.Daemon.Agent.Local;
 using Consul.Fast.Daemon.Agent.Persistence;
 using Consul.Fast.Daemon.Checks;
-using Consul.Fast.Net;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 
@@ -16,15 +14,6 @@ internal sealed partial class LocalAgent
 
     private const string RemoteScriptsDisabled =
         "Scripts are disabled on this agent from remote calls; to enable, configure 'enable_script_checks' to true";
-
-    /// <summary>Separate from <see cref="Changes"/>, so that TTL updates do not wait for a backlog of registrations.</summary>
-    private readonly WorkQueue _ttlWrites = new("agent-ttl");
-
-    /// <summary>Ensures that TTL results are queued for persistence in the order in which they took effect.</summary>
-    private readonly Lock _ttlOrder = new();
-
-    /// <summary>The last write that was queued for each running TTL check. Guarded by <see cref="_ttlOrder"/>.</summary>
-    private readonly ConditionalWeakTable<TtlCheck, TtlWrite> _lastTtlWrites = [];
 
     /// <summary>Adds or replaces a node or service check. An existing check keeps its status and output.</summary>
     public string? AddCheck(CheckType definition, string token, DefinitionSource source, bool persist)
@@ -61,32 +50,9 @@ internal sealed partial class LocalAgent
     /// <summary>Removes a check. An unknown check is not an error.</summary>
     public string? RemoveCheck(string checkId)
     {
-        lock (_gate) return RemoveCheckInTurn(checkId);
-    }
-
-    /// <summary>Sets the result of a TTL check. The result takes effect immediately; the task completes when it is persisted.</summary>
-    public async Task<string?> UpdateTtlAsync(string checkId, string status, string output)
-    {
-        while (true)
-        {
-            int reloads = Volatile.Read(ref _reloads);
-            if (reloads % 2 != 0) reloads = await changes.RunAsync(ReloadsEnded);
-            if (checks.Ttl(checkId) is not { } ttl) return $"CheckID {GoText.Quote(checkId)} does not have associated TTL";
-            Task<string?> saved;
-            lock (_ttlOrder)
-            {
-                string stored = ttl.SetStatus(status, output);
-                // Retry if the check was replaced or unloaded by a reload in the meantime, because the result was then lost.
-                if (checks.Ttl(checkId) != ttl || Volatile.Read(ref _reloads) != reloads) continue;
-                if (store is null) return null;
-                string serviceId = state.Check(checkId)?.ServiceId ?? "";
-                var result = new PersistedTtl(checkId, serviceId, stored, status, store.ComputeExpiry(ttl.Ttl));
-                saved = _lastTtlWrites.TryGetValue(ttl, out TtlWrite? last) && last.Covers(result)
-                    ? last.Saved : QueueTtlWrite(ttl, result, reloads);
-            }
-
-            return await saved is { } error ? $"failed persisting state for check {GoText.Quote(checkId)}: {error}" : null;
-        }
+        if (checkId.Length == 0) return "CheckID missing";
+        lock (_gate) RemoveCheckInTurn(checkId);
+        return null;
     }
 
     /// <summary>
@@ -106,15 +72,6 @@ internal sealed partial class LocalAgent
 
             return reap;
         }
-    }
-
-    private Task<string?> QueueTtlWrite(TtlCheck ttl, PersistedTtl result, int reloads)
-    {
-        // The check may be deregistered while the write is queued; its file must not reappear then.
-        Task<string?> saved = _ttlWrites.RunAsync(() => checks.Ttl(result.CheckId) is null && Volatile.Read(ref _reloads) == reloads
-            ? null : Save(() => store?.SaveTtl(result)));
-        _lastTtlWrites.AddOrUpdate(ttl, new TtlWrite(result, saved));
-        return saved;
     }
 
     private string? ValidateCheck(CheckType definition, DefinitionSource source)
@@ -173,7 +130,7 @@ internal sealed partial class LocalAgent
             string other = OtherId(definition.CheckId, serviceId);
             if (state.Check(other) is null) continue;
             if (definitions.Any(own => own.CheckId.Equals(other, StringComparison.OrdinalIgnoreCase))) continue;
-            if (RemoveCheckInTurn(other) is { } error) logger.CheckNotRemoved(other, error);
+            RemoveCheckInTurn(other);
         }
     }
 
@@ -236,13 +193,11 @@ internal sealed partial class LocalAgent
         ResumeSavedResult(check, definition);
     }
 
-    private string? RemoveCheckInTurn(string checkId)
+    private void RemoveCheckInTurn(string checkId)
     {
-        if (checkId.Length == 0) return "CheckID missing";
         checkId = state.Check(checkId)?.CheckId ?? checkId;
-        if (DeleteFiles(checkId) is { } error) return error;
+        DeleteFiles(checkId);
         if (state.RemoveCheck(checkId)) StopRunning(checkId);
-        return null;
     }
 
     private void StopRunning(string checkId)
@@ -258,14 +213,14 @@ internal sealed partial class LocalAgent
     {
         if (state.Check(checkId) is not { } old || old.CheckId == checkId) return;
         checks.Stop(old.CheckId);
-        if (DeleteFiles(old.CheckId) is { } left) logger.CheckNotRemoved(old.CheckId, left);
+        DeleteFiles(old.CheckId);
     }
 
-    private string? DeleteFiles(string checkId) => Save(() =>
+    private void DeleteFiles(string checkId)
     {
         store?.DeleteCheck(checkId);
         store?.DeleteTtl(checkId);
-    });
+    }
 
     private void KeepReapTime(string checkId, long afterNs)
     {

@@ -24,7 +24,7 @@ internal sealed partial class LocalAgent
     /// </summary>
     public string? Load(ConfiguredDefinitions configured)
     {
-        lock (_gate) return LoadInTurn(configured);
+        lock (_gate) return LoadInTurn(configured, ReadSaved());
     }
 
     /// <summary>
@@ -36,6 +36,8 @@ internal sealed partial class LocalAgent
     {
         lock (_gate)
         {
+            // TTL updates wait for the rest of the reload, so that part must not wait for the disk.
+            SavedDefinitions saved = ReadSaved();
             Interlocked.Increment(ref _reloads);
             syncer.Pause();
             state.Hold();
@@ -44,11 +46,12 @@ internal sealed partial class LocalAgent
                 ConfiguredDefinitions? before = _configured;
                 _carriedOver = state.Checks().ToDictionary(static check => check.CheckId, StringComparer.OrdinalIgnoreCase);
                 Unload();
-                if (LoadInTurn(configured) is not { } error) return null;
+                if (LoadInTurn(configured, saved) is not { } error) return null;
                 beforeRollback();
                 if (before is null) return error;
                 Unload();
-                return LoadInTurn(before) is { } lost ? $"{error}; rolling back to the previous configuration failed: {lost}" : error;
+                return LoadInTurn(before, ReadSaved()) is { } lost
+                    ? $"{error}; rolling back to the previous configuration failed: {lost}" : error;
             }
             finally
             {
@@ -80,7 +83,9 @@ internal sealed partial class LocalAgent
         foreach (NodeService service in state.Services()) state.RemoveService(service.Id);
     }
 
-    private string? LoadInTurn(ConfiguredDefinitions configured)
+    private SavedDefinitions ReadSaved() => new([.. store?.LoadServices() ?? []], [.. store?.LoadChecks() ?? []]);
+
+    private string? LoadInTurn(ConfiguredDefinitions configured, SavedDefinitions saved)
     {
         foreach (ServiceDefinition definition in configured.Services)
         {
@@ -91,7 +96,7 @@ internal sealed partial class LocalAgent
             return $"Failed to {doing} service {GoText.Quote(definition.Name)}: {error.Text}";
         }
 
-        if (LoadSavedServices() is { } serviceError) return serviceError;
+        if (LoadSavedServices(saved.Services) is { } serviceError) return serviceError;
         foreach (CheckType definition in configured.Checks)
         {
             if (AddCheck(definition, definition.Token, DefinitionSource.Local, persist: false) is { } error)
@@ -100,15 +105,15 @@ internal sealed partial class LocalAgent
             }
         }
 
-        LoadSavedChecks();
+        LoadSavedChecks(saved.Checks);
         state.Metadata = configured.Metadata;
         _configured = configured;
         return null;
     }
 
-    private string? LoadSavedServices()
+    private string? LoadSavedServices(PersistedService[] services)
     {
-        foreach (PersistedService saved in store?.LoadServices() ?? [])
+        foreach (PersistedService saved in services)
         {
             if (state.ServiceExists(saved.Service.Id))
             {
@@ -127,9 +132,9 @@ internal sealed partial class LocalAgent
         return null;
     }
 
-    private void LoadSavedChecks()
+    private void LoadSavedChecks(PersistedCheck[] persisted)
     {
-        foreach (PersistedCheck found in store?.LoadChecks() ?? [])
+        foreach (PersistedCheck found in persisted)
         {
             PersistedCheck saved = found;
             string id = saved.Check.CheckId;
@@ -220,4 +225,6 @@ internal sealed partial class LocalAgent
             RegisterCheck(check, null, state.ServiceToken(service.Id), DefinitionSource.Remote, persist: false);
         }
     }
+
+    private sealed record SavedDefinitions(PersistedService[] Services, PersistedCheck[] Checks);
 }

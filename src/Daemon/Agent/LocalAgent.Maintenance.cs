@@ -45,7 +45,8 @@ internal sealed partial class LocalAgent
                 Status = CheckStatus.Critical,
                 Type = MaintenanceType,
             };
-            if (RegisterCheck(check, null, token, DefinitionSource.Local, persist: true) is { } error) return error;
+            if (RegisterCheck(check, null, token, DefinitionSource.Local, persist: false) is { } error) return error;
+            store?.SaveMaintenance(new PersistedCheck(state.Check(checkId)!, null, token, DefinitionSource.Local));
             logger.EnteredMaintenance(checkId);
             return null;
         }
@@ -56,9 +57,9 @@ internal sealed partial class LocalAgent
         lock (_gate)
         {
             if (state.Check(checkId) is null) return null;
-            string? error = RemoveCheckInTurn(checkId);
-            if (error is null) logger.LeftMaintenance(checkId);
-            return error;
+            RemoveCheckInTurn(checkId);
+            logger.LeftMaintenance(checkId);
+            return null;
         }
     }
 }

@@ -4,6 +4,7 @@ using Consul.Fast.Daemon.Agent.Persistence;
 using Consul.Fast.Daemon.Agent.Sync;
 using Consul.Fast.Daemon.Checks;
 using Consul.Fast.Daemon.Config.Definitions;
+using Consul.Fast.Daemon.Files;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Net;
 using Consul.Fast.Net.GoCompat;
@@ -14,8 +15,8 @@ namespace Consul.Fast.Daemon.Agent;
 
 /// <summary>
 /// Registers and deregisters this agent's services and checks. This is the only place that updates the persisted files, the local state and
-/// the running checks together. Files are written first, so an error means that nothing changed. Thread safe; operations are serialized.
-/// Methods return an error message, or null on success.
+/// the running checks together. Files are written first, so an error means that nothing changed. Deregistrations and maintenance take
+/// effect even if the disk rejects them. Thread safe; operations are serialized. Methods return an error message, or null on success.
 /// </summary>
 /// <remarks>The synchronous operations block on disk I/O, so the running agent calls them only through <see cref="Changes"/>.</remarks>
 /// <param name="changes">Exposed as <see cref="Changes"/>.</param>
@@ -39,6 +40,12 @@ internal sealed partial class LocalAgent(
     public StateSyncer Syncer => syncer;
 
     public CheckSet RunningChecks => checks;
+
+    /// <summary>Why deregistrations or changes of maintenance mode are not stored yet; null if all are.</summary>
+    public string? StorageError => store?.PendingError;
+
+    /// <summary>Null without a data directory, and on a server, whose own report covers its disk.</summary>
+    public WriteProbe? Disk { get; init; }
 
     /// <summary>
     /// Adds or replaces a service and its checks. Existing checks that are not listed are kept, unless <c>replaceExistingChecks</c> is set.
@@ -87,6 +94,17 @@ internal sealed partial class LocalAgent(
         lock (_gate) return RemoveServiceInTurn(serviceId);
     }
 
+    /// <summary>Retries the writes of the changes that took effect although the disk rejected them.</summary>
+    public async Task RetryWritesAsync()
+    {
+        await RetryTtlWritesAsync();
+        if (store?.PendingError is null) return;
+        await changes.RunAsync(() =>
+        {
+            lock (_gate) store.Flush();
+        });
+    }
+
     /// <summary>Stops all checks without deregistering anything.</summary>
     public void StopChecks()
     {
@@ -121,7 +139,7 @@ internal sealed partial class LocalAgent(
         if (ServiceRegistration.FindRepeatedIdError(definitions) is { } repeated) return repeated;
         definitions = [.. definitions.DistinctBy(static definition => definition.CheckId, StringComparer.OrdinalIgnoreCase)];
         HealthCheck[] records = [.. definitions.Select(definition => WithSavedResult(CheckOf(definition, service), definition))];
-        if (persist && Save(() => store?.Save(new PersistedService(service, token, source), Persisted())) is { } rejection)
+        if (persist && Save(() => store?.Save(new PersistedService(service, token, source), [.. Persisted()])) is { } rejection)
             return rejection;
         syncer.Pause();
         try
@@ -152,7 +170,7 @@ internal sealed partial class LocalAgent(
         if (serviceId.Length == 0) return "ServiceID missing";
         NodeService? removed = state.Service(serviceId);
         serviceId = removed?.Id ?? serviceId;
-        if (Save(() => store?.DeleteService(serviceId)) is { } error) return error;
+        store?.DeleteService(serviceId);
         syncer.Pause();
         try
         {
@@ -161,8 +179,7 @@ internal sealed partial class LocalAgent(
             foreach (string checkId in its ?? [])
             {
                 StopRunning(checkId);
-                // A leftover file is deleted on the next start, because its service does not exist.
-                if (DeleteFiles(checkId) is { } left) logger.CheckNotRemoved(checkId, left);
+                DeleteFiles(checkId);
             }
         }
         finally
@@ -191,19 +208,14 @@ internal sealed partial class LocalAgent(
         {
             if (check.ServiceId != serviceId || stored.Any(other => other.CheckId == check.CheckId)) continue;
             if (check.CheckId.StartsWith(ServiceMaintenancePrefix, StringComparison.Ordinal)) continue;
-            if (RemoveCheckInTurn(check.CheckId) is { } error) logger.CheckNotRemoved(check.CheckId, error);
+            RemoveCheckInTurn(check.CheckId);
         }
     }
 
     /// <summary>IDs are case-insensitive, so this removes the files and running checks left under a differently cased ID.</summary>
     private void DropOtherSpellings(string serviceId, IEnumerable<CheckType> definitions)
     {
-        if (state.Service(serviceId) is { } service && service.Id != serviceId
-            && Save(() => store?.DeleteService(service.Id)) is { } serviceLeft)
-        {
-            logger.ServiceFileNotRemoved(service.Id, serviceLeft);
-        }
-
+        if (state.Service(serviceId) is { } service && service.Id != serviceId) store?.DeleteService(service.Id);
         foreach (CheckType definition in definitions) DropOtherSpelling(definition.CheckId);
     }
 

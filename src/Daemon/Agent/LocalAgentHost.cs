@@ -5,6 +5,7 @@ using Consul.Fast.Daemon.Agent.Persistence;
 using Consul.Fast.Daemon.Agent.Sync;
 using Consul.Fast.Daemon.Checks;
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Files;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net;
@@ -26,11 +27,14 @@ internal sealed class LocalAgentHost : IAsyncDisposable
     /// <summary>A metadata key that every node has.</summary>
     private const string SegmentKey = "consul-network-segment";
 
+    private static readonly TimeSpan s_writeRetryInterval = TimeSpan.FromSeconds(5);
+
     private readonly CheckEnvironment _environment;
     private readonly CatalogSync _sync;
     private readonly CriticalServiceReaper _reaper;
     private readonly CentralSettings? _central;
     private readonly BackgroundTask _syncing;
+    private readonly BackgroundTask _storing;
     private AgentConfig _config;
 
     /// <param name="nodeId">The node's UUID.</param>
@@ -45,6 +49,7 @@ internal sealed class LocalAgentHost : IAsyncDisposable
         _config = config;
         ILogger logger = loggers.CreateLogger("agent");
         _syncing = new BackgroundTask("anti-entropy", wheel.Time, logger);
+        _storing = new BackgroundTask("pending writes", wheel.Time, logger);
         Tokens = tokens;
         var state = new LocalState(new LocalStateOptions(config.Node.Name, config.Checks.UpdateInterval), wheel)
         {
@@ -85,6 +90,7 @@ internal sealed class LocalAgentHost : IAsyncDisposable
         Agent = new LocalAgent(settings, state, syncer, checks, store, _central, changes, logger)
         {
             Recent = store is null ? null : new RecentResults(config.Node.DataDir, state, wheel.Time, logger),
+            Disk = store is null || config.Server.Enabled ? null : new WriteProbe(config.Node.DataDir, wheel.Time),
         };
         _central?.Changed = Agent.UseSettings;
         _reaper = new CriticalServiceReaper(Agent, wheel, config.Checks.ReapInterval, logger);
@@ -106,12 +112,13 @@ internal sealed class LocalAgentHost : IAsyncDisposable
         return error;
     }
 
-    /// <summary>Starts anti-entropy and the critical service reaper.</summary>
+    /// <summary>Starts anti-entropy, the critical service reaper and the retries of failed writes.</summary>
     public void Start()
     {
         _reaper.Start();
         _central?.Start();
         _syncing.StartOnThreadPool(Agent.Syncer.RunAsync);
+        _storing.Start([RetryWritesAsync]);
     }
 
     /// <summary>Applies a new configuration. Returns null, or an error after restoring the previous configuration.</summary>
@@ -128,11 +135,19 @@ internal sealed class LocalAgentHost : IAsyncDisposable
     {
         _reaper.Stop();
         _central?.Stop();
+        await _storing.StopAsync().ConfigureAwait(false);
+        await Agent.RetryWritesAsync().ConfigureAwait(false);
         await Agent.Changes.RunAsync(Agent.StopChecks).ConfigureAwait(false);
         await _syncing.StopAsync().ConfigureAwait(false);
         if (Agent.Recent is { } recent) await recent.DisposeAsync().ConfigureAwait(false);
         _environment.Dispose();
         _sync.Dispose();
+    }
+
+    private async Task RetryWritesAsync(CancellationToken stop)
+    {
+        using var timer = new PeriodicTimer(s_writeRetryInterval, _environment.Wheel.Time);
+        while (await timer.WaitForNextTickAsync(stop).ConfigureAwait(false)) await Agent.RetryWritesAsync().ConfigureAwait(false);
     }
 
     private void UseCheckSettings(AgentConfig config)

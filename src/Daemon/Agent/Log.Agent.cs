@@ -88,9 +88,6 @@ internal static partial class LogAgent
     [LoggerMessage(5627, LogLevel.Debug, "removed check: check={CheckId}")]
     public static partial void RemovedCheck(this ILogger logger, string checkId);
 
-    [LoggerMessage(5628, LogLevel.Error, "failed to remove check: check={CheckId} error={Error}")]
-    public static partial void CheckNotRemoved(this ILogger logger, string checkId, string error);
-
     [LoggerMessage(5630, LogLevel.Warning, "check has deregister interval below minimum: check={CheckId} minimum_interval={Minimum}")]
     public static partial void DeregisterIntervalTooShort(this ILogger logger, string checkId, string minimum);
 
@@ -141,9 +138,6 @@ internal static partial class LogAgent
     [LoggerMessage(5646, LogLevel.Warning, "check was assigned a new ID: check={CheckId} new_id={NewId} error={Error}")]
     public static partial void CheckRenamed(this ILogger logger, string checkId, string newId, string error);
 
-    [LoggerMessage(5647, LogLevel.Error, "failed to remove service file: service={ServiceId} error={Error}")]
-    public static partial void ServiceFileNotRemoved(this ILogger logger, string serviceId, string error);
-
     [LoggerMessage(5650, LogLevel.Warning, "failed to fetch central service config: service={ServiceId} error={Error}")]
     public static partial void SettingsUnknown(this ILogger logger, string serviceId, string error);
 
@@ -158,4 +152,11 @@ internal static partial class LogAgent
 
     [LoggerMessage(5694, LogLevel.Warning, "cannot use the file that keeps the status of checks over a restart: path={Path} error={Error}")]
     public static partial void CheckResultsNotPersisted(this ILogger logger, string path, string error);
+
+    [LoggerMessage(5695, LogLevel.Error,
+        "cannot store deregistrations or maintenance mode, retrying; a restart would undo them: data_dir={Path} error={Error}")]
+    public static partial void ChangesNotStored(this ILogger logger, string path, string error);
+
+    [LoggerMessage(5696, LogLevel.Information, "all deregistrations and changes of maintenance mode are stored")]
+    public static partial void PendingChangesStored(this ILogger logger);
 }

@@ -171,7 +171,7 @@ public sealed class PersistenceTests : IDisposable
     }
 
     [Fact]
-    public async Task Checks_and_maintenance_that_cannot_be_persisted_have_no_effect()
+    public async Task Check_that_cannot_be_persisted_has_no_effect()
     {
         await using AgentHarness agent = Create();
         Assert.Null(agent.AddService(new ServiceDefinition { Name = "web" }));
@@ -179,11 +179,33 @@ public sealed class PersistenceTests : IDisposable
 
         var check = new CheckType { CheckId = "c", Name = "c", TtlNs = GoDuration.Minute };
         Assert.NotNull(agent.Agent.AddCheck(check, "", Daemon.Agent.Persistence.DefinitionSource.Remote, persist: true));
-        Assert.NotNull(agent.Agent.EnableNodeMaintenance("", ""));
-        Assert.NotNull(agent.Agent.EnableServiceMaintenance("web", "", ""));
 
         Assert.Empty(agent.Agent.State.Checks());
         Assert.Equal(0, agent.Agent.RunningChecks.Ttls);
+    }
+
+    [Fact]
+    public async Task Maintenance_that_cannot_be_persisted_takes_effect_and_is_stored_later()
+    {
+        await using (AgentHarness agent = Create())
+        {
+            Assert.Null(agent.AddService(new ServiceDefinition { Name = "web" }));
+            agent.Host.Start();
+            FailWrites("checks");
+            Assert.Null(agent.Agent.EnableNodeMaintenance("", ""));
+            Assert.Null(agent.Agent.EnableServiceMaintenance("web", "", ""));
+            Assert.Null(agent.Host.Reload(agent.Config));
+            Assert.Equal(2, agent.Agent.State.Checks().Count);
+            Assert.Null(agent.Agent.DisableNodeMaintenance());
+            Assert.NotNull(agent.Agent.StorageError);
+
+            File.Delete(Path.Combine(_directory, "checks"));
+            await agent.Time.AdvanceUntil(TimeSpan.FromSeconds(5), () => agent.Agent.StorageError is null);
+        }
+
+        await using AgentHarness restarted = Create();
+        Assert.Null(restarted.Host.Load());
+        Assert.Equal("_service_maintenance:web", Assert.Single(restarted.Agent.State.Checks()).CheckId);
     }
 
     /// <summary>Makes all writes to a folder fail, like a full disk. This works for every user, including root.</summary>

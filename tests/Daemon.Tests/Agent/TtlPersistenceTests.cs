@@ -1,4 +1,6 @@
+using System.Diagnostics;
 using System.Text.Json;
+using Consul.Fast.Daemon.Agent;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 
@@ -68,6 +70,40 @@ public sealed class TtlPersistenceTests : AsyncDisposableTest
         File.Delete(Folder);
         Assert.Null(await PassAsync());
         Assert.Equal(CheckStatus.Passing, ReadFile().Status);
+    }
+
+    [Fact]
+    public async Task Failure_that_cannot_be_written_takes_effect_and_is_stored_later()
+    {
+        await File.WriteAllTextAsync(Folder, "");
+        Assert.NotNull(await _agent.Agent.UpdateTtlAsync(CheckId, CheckStatus.Critical, "draining"));
+        Assert.Equal("draining", _agent.Check(CheckId).Output);
+        File.Delete(Folder);
+        await _agent.Agent.RetryWritesAsync();
+        Assert.Equal("draining", ReadFile().Output);
+    }
+
+    [Fact]
+    public async Task Stalled_disk_does_not_expire_a_check_whose_application_waits_for_each_response()
+    {
+        Assert.Null(await PassAsync());
+        string file = Assert.Single(Directory.GetFiles(Folder));
+        File.Delete(file);
+        // Opening a pipe for writing blocks until it has a reader.
+        using (Process make = Process.Start("mkfifo", [file + ".tmp"])) await make.WaitForExitAsync();
+        for (int i = 0; i < 4; i++)
+        {
+            _agent.Time.Advance(TimeSpan.FromSeconds(30));
+            Task<string?> update = PassAsync();
+            _agent.Time.Advance(TimeSpan.FromSeconds(5));
+            Assert.Equal(LocalAgent.SlowTtlWrite, await update.WaitAsync(Until.Deadline));
+            Assert.Equal(CheckStatus.Passing, _agent.Check(CheckId).Status);
+        }
+
+        // A long output replaces the pipe instead of overwriting it.
+        Task<string?> last = _agent.Agent.UpdateTtlAsync(CheckId, CheckStatus.Warning, new string('a', 600));
+        using (Process read = Process.Start("cp", [file + ".tmp", Path.Combine(_agent.DataDirectory, "read")])) await read.WaitForExitAsync();
+        Assert.Null(await last.WaitAsync(Until.Deadline));
     }
 
     [Fact]

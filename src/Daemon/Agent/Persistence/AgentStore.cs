@@ -1,14 +1,15 @@
 using Consul.Fast.Daemon.Files;
 using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Agent.Persistence;
 
 /// <summary>
 /// Persists API registrations across restarts, in the data directory. Calls are serialized by the agent's lock; TTL states are independent
-/// files. File system errors are thrown.
+/// files. File system errors are thrown, except for the changes that <see cref="Flush"/> retries.
 /// </summary>
-internal sealed class AgentStore(string dataDirectory, TimeProvider time, ILogger logger)
+internal sealed partial class AgentStore(string dataDirectory, TimeProvider time, ILogger logger)
 {
     private readonly BackedUpFiles _services = new(dataDirectory, "services", logger);
     private readonly BackedUpFiles _checks = new(dataDirectory, "checks", logger);
@@ -22,7 +23,7 @@ internal sealed class AgentStore(string dataDirectory, TimeProvider time, ILogge
     public IReadOnlyList<string> LostChecks { get; private set; } = [];
 
     /// <summary>Persists a service, checks, or both. If writing any of them fails, nothing is changed.</summary>
-    public void Save(PersistedService? service, IEnumerable<PersistedCheck> checks)
+    public void Save(PersistedService? service, IReadOnlyList<PersistedCheck> checks)
     {
         var prepared = new List<AtomicFile>();
         try
@@ -31,16 +32,13 @@ internal sealed class AgentStore(string dataDirectory, TimeProvider time, ILogge
             // Write the service last: the next start discards a check without its service, but would load a service without its checks.
             if (service is not null) _services.Prepare(service.Service.Id, PersistedJson.Write(service), prepared);
             foreach (AtomicFile file in prepared) file.Replace();
+            CancelPending(service, checks);
         }
         finally
         {
             foreach (AtomicFile file in prepared) file.Dispose();
         }
     }
-
-    public void DeleteService(string id) => _services.Delete(id);
-
-    public void DeleteCheck(string id) => _checks.Delete(id);
 
     /// <summary>Loads all services. An invalid file is logged and left in place; a file with an unknown source is deleted.</summary>
     public IEnumerable<PersistedService> LoadServices()
@@ -58,7 +56,7 @@ internal sealed class AgentStore(string dataDirectory, TimeProvider time, ILogge
 
             if (error.Length > 0) logger.ServiceFileUnreadable(path, error);
             HasLostServices |= service is null;
-            if (service is null) continue;
+            if (service is null || _deletedServices.Contains(service.Service.Id)) continue;
             if (isRepaired) logger.ServiceFileRepaired(service.Service.Id);
             _services.UseCurrentName(path, service.Service.Id);
             yield return service;
@@ -70,6 +68,7 @@ internal sealed class AgentStore(string dataDirectory, TimeProvider time, ILogge
     {
         var lost = new List<string>();
         LostChecks = lost;
+        Dictionary<string, PersistedCheck> unsaved = new(_unsavedChecks, StringComparer.Ordinal);
         foreach ((string path, PersistedCheck? check, string error, bool isRepaired) in
                  _checks.Load<PersistedCheck>(PersistedJson.ReadCheck))
         {
@@ -87,6 +86,7 @@ internal sealed class AgentStore(string dataDirectory, TimeProvider time, ILogge
                 continue;
             }
 
+            if (_deletedChecks.Contains(check.Check.CheckId) || unsaved.ContainsKey(check.Check.CheckId)) continue;
             if (isRepaired)
             {
                 logger.CheckFileRepaired(check.Check.CheckId);
@@ -96,6 +96,8 @@ internal sealed class AgentStore(string dataDirectory, TimeProvider time, ILogge
             _checks.UseCurrentName(path, check.Check.CheckId);
             yield return check;
         }
+
+        foreach (PersistedCheck check in unsaved.Values) yield return check;
     }
 
     /// <summary>Returns the <see cref="PersistedTtl.Expires"/> value of a result that is reported now, rounded down.</summary>
@@ -110,7 +112,16 @@ internal sealed class AgentStore(string dataDirectory, TimeProvider time, ILogge
         byte[] content = PersistedJson.Write(result);
         lock (_ttls)
         {
-            if (!_ttls.TryOverwrite(result.CheckId, content)) _ttls.Write(result.CheckId, content);
+            try
+            {
+                if (!_ttls.TryOverwrite(result.CheckId, content)) _ttls.Write(result.CheckId, content);
+            }
+            catch (IOException) when (result.Status != CheckStatus.Passing)
+            {
+                // A restart must not restore an older, better result. A full disk still allows deleting it.
+                _ttls.Delete(result.CheckId);
+                throw;
+            }
         }
     }
 
@@ -120,16 +131,16 @@ internal sealed class AgentStore(string dataDirectory, TimeProvider time, ILogge
     {
         lock (_ttls)
         {
-            if (_ttls.Read(checkId) is not { } content) return null;
+            if (_deletedTtls.Contains(checkId) || _ttls.Read(checkId) is not { } content) return null;
             if (PersistedJson.ReadTtl(content) is { } state && state.Expires > time.GetUtcNow().ToUnixTimeSeconds()
                 && (state.ServiceId is null || state.ServiceId == serviceId))
             {
                 return state;
             }
-
-            _ttls.Delete(checkId);
-            return null;
         }
+
+        DeleteTtl(checkId);
+        return null;
     }
 
     /// <summary>Returns a service's last known central configuration, or null.</summary>
@@ -148,7 +159,7 @@ internal sealed class AgentStore(string dataDirectory, TimeProvider time, ILogge
         lock (_settings) _settings.Delete(serviceId);
     }
 
-    public void DeleteTtl(string checkId)
+    private void DeleteTtlFile(string checkId)
     {
         lock (_ttls) _ttls.Delete(checkId);
     }

@@ -125,12 +125,26 @@ internal sealed class RecentResults : IAsyncDisposable
         byte[] content = _definitions.IsEmpty ? [] : PersistedJson.Write(_bootId, ListResults());
         if (_written is null || !content.AsSpan().SequenceEqual(_written))
         {
-            if (content.Length > 0) AtomicFile.Write(_path, content, durable: false);
+            if (content.Length > 0) Replace(content);
             else if (File.Exists(_path)) File.Delete(_path);
             _written = content;
         }
 
         if (content.Length > 0) File.SetLastWriteTimeUtc(_path, _time.GetUtcNow().UtcDateTime);
+    }
+
+    private void Replace(byte[] content)
+    {
+        try
+        {
+            AtomicFile.Write(_path, content, durable: false);
+        }
+        catch (IOException)
+        {
+            // A restart must not restore outdated results. A full disk still allows deleting them.
+            File.Delete(_path);
+            throw;
+        }
     }
 
     private IEnumerable<KeyValuePair<string, RecentResult>> ListResults()

@@ -107,8 +107,7 @@ internal sealed class AgentChecksEndpoint(LocalAgent agent, AgentAuthorization a
         string? error = await agent.Changes.RunAsync(
             () => LocalEntryAuthorization.AuthorizeCheckChange(caller, exchange.Argument, agent.State)
                 ?? agent.RemoveCheck(exchange.Argument));
-        if (error is null) await agent.Syncer.SyncChangesNowAsync(CancellationToken.None);
-        exchange.Finish(error);
+        await exchange.FinishChangeAsync(agent, error);
     }
 
     private HttpHandler Reports(string status) => authorization.WithAuthorizer((exchange, caller) =>
@@ -140,7 +139,13 @@ internal sealed class AgentChecksEndpoint(LocalAgent agent, AgentAuthorization a
         if (await exchange.RejectsUnknownCheckAsync(agent)) return;
         string? error = LocalEntryAuthorization.AuthorizeCheckChange(caller, exchange.Argument, agent.State)
             ?? await agent.UpdateTtlAsync(exchange.Argument, status, output);
-        if (error is null) await agent.Syncer.SyncChangesNowAsync(CancellationToken.None);
+        if (error == LocalAgent.SlowTtlWrite)
+        {
+            exchange.Warn(error);
+            error = null;
+        }
+
+        if (error is null) await agent.SyncTtlAsync(exchange.Argument);
         exchange.Finish(error);
     }
 

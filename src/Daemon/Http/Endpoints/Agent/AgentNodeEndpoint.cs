@@ -161,8 +161,7 @@ internal sealed class AgentNodeEndpoint(LocalAgent agent, IAgentControl control,
         string? error = await agent.Changes.RunAsync(() => enable
             ? agent.EnableNodeMaintenance(exchange.Query.Get("reason") ?? "", exchange.Token())
             : agent.DisableNodeMaintenance());
-        if (error is null) await agent.Syncer.SyncChangesNowAsync(CancellationToken.None);
-        exchange.Finish(error);
+        await exchange.FinishChangeAsync(agent, error);
     }
 
     private async ValueTask ReloadAsync(HttpExchange exchange)

@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Agent;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 using Microsoft.AspNetCore.Http;
@@ -12,6 +13,15 @@ internal static class AgentRequests
     {
         if (error is null) exchange.Empty();
         else exchange.Error(error);
+    }
+
+    /// <summary>Syncs a deregistration or a change of maintenance mode, and responds. Warns if such changes are not stored.</summary>
+    public static async ValueTask FinishChangeAsync(this HttpExchange exchange, LocalAgent agent, string? error)
+    {
+        if (error is null) await agent.Syncer.SyncChangesNowAsync(CancellationToken.None);
+        if (error is null && agent.StorageError is { } reason)
+            exchange.Warn($"the change is in effect, but a restart may undo it until the agent can write its data directory: {reason}");
+        exchange.Finish(error);
     }
 
     /// <summary>Parses <c>?enable</c> for the maintenance endpoints. Returns false if an error response has been set.</summary>

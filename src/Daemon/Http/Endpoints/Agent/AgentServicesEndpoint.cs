@@ -132,8 +132,7 @@ internal sealed class AgentServicesEndpoint(
         string? error = await agent.Changes.RunAsync(
             () => LocalEntryAuthorization.AuthorizeServiceChange(caller, exchange.Argument, agent.State)
                 ?? agent.RemoveService(exchange.Argument));
-        if (error is null) await agent.Syncer.SyncChangesNowAsync(CancellationToken.None);
-        exchange.Finish(error);
+        await exchange.FinishChangeAsync(agent, error);
     }
 
     private async ValueTask MaintainAsync(HttpExchange exchange, Authorizer caller)
@@ -162,8 +161,7 @@ internal sealed class AgentServicesEndpoint(
         string? error = await agent.Changes.RunAsync(() => enable
             ? agent.EnableServiceMaintenance(id, exchange.Query.Get("reason") ?? "", exchange.Token())
             : agent.DisableServiceMaintenance(id));
-        if (error is null) await agent.Syncer.SyncChangesNowAsync(CancellationToken.None);
-        exchange.Finish(error);
+        await exchange.FinishChangeAsync(agent, error);
     }
 
     private static bool TryDecode(ReadOnlyMemory<byte> body, out ServiceDefinition? definition, out string error)
