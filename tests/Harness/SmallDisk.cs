@@ -17,9 +17,12 @@ internal sealed class SmallDisk : IDisposable
         return Call("mount", "-t", "tmpfs", "-o", Size(megabytes), "tmpfs", path) ? new SmallDisk(path) : null;
     }
 
-    public void Grow(int megabytes)
+    public void Grow(int megabytes) => Remount(Size(megabytes));
+
+    /// <summary>Changes a mount option. <c>ro</c> requires that no file is open for writing.</summary>
+    public void Remount(string option)
     {
-        if (!Call("mount", "-o", $"remount,{Size(megabytes)}", Path)) throw new InvalidOperationException("remount failed");
+        if (!Call("mount", "-o", $"remount,{option}", Path)) throw new InvalidOperationException("remount failed");
     }
 
     public void Dispose() => Call("umount", "-l", Path);

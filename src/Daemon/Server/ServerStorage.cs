@@ -45,6 +45,11 @@ internal sealed class ServerStorage : IDisposable
     /// <summary>Returns the path of a file in the Raft directory, or null in dev mode.</summary>
     public static string? FilePath(AgentConfig config, string name) => IsOnDisk(config) ? Path.Combine(RaftDirectory(config), name) : null;
 
+    /// <summary>
+    /// Returns whether the Raft directory has lost its content since it was opened. Writes to the open log still succeed then.
+    /// </summary>
+    public static bool IsMissing(AgentConfig config) => FilePath(config, FormatVersion.FileName) is { } path && !File.Exists(path);
+
     /// <summary>Rejects a Consul server's data directory before anything is written to it.</summary>
     /// <exception cref="ConfigException">
     /// The directory belongs to a Consul server. The message explains how to migrate its state.
@@ -103,7 +108,7 @@ internal sealed class ServerStorage : IDisposable
         _lock?.Dispose();
     }
 
-    private static bool IsOnDisk(AgentConfig config) => !config.Node.DevMode && config.Node.DataDir.Length > 0;
+    public static bool IsOnDisk(AgentConfig config) => !config.Node.DevMode && config.Node.DataDir.Length > 0;
 
     private static string RaftDirectory(AgentConfig config) => Path.Combine(config.Node.DataDir, "raft");
 }

@@ -25,7 +25,7 @@ public static class FormatVersion
     /// <summary>The format that predates salted checksums; its salt is 0.</summary>
     private const int Unsalted = 1;
 
-    private const string FileName = "version";
+    public const string FileName = "version";
 
     /// <summary>Checks the format of the log and snapshot directory, creating the directory and its version file if they are new.</summary>
     /// <returns>The salt of the log's checksums.</returns>

@@ -3,7 +3,7 @@ using Consul.Fast.Daemon.Cli.Client;
 
 namespace Consul.Fast.Daemon.Cli.Doctor;
 
-/// <summary>Checks the queried agent: its settings, the registrations that the catalog rejects, and its TLS certificate.</summary>
+/// <summary>Checks the queried agent: its settings and disk, the registrations that the catalog rejects, and its TLS certificate.</summary>
 internal sealed class AgentDiagnosis(DoctorClient client, Diagnosis diagnosis, Remedies remedies, CertificateDiagnosis certificates)
 {
     /// <summary>Settings that only form or join a cluster. A change must not prompt the restart of a running member.</summary>
@@ -29,6 +29,7 @@ internal sealed class AgentDiagnosis(DoctorClient client, Diagnosis diagnosis, R
         foreach (string key in agent.SettingsAwaitingRestart.Where(key => !IsSuperseded(key, agent))) ReportChange(key, agent.Node);
         foreach ((string name, string reason) in agent.Rejections)
             diagnosis.AddCritical(Areas.Services, $"{agent.Node} cannot sync {name} to the catalog: {reason}", FindRemedy(name, reason));
+        CheckDisk(agent);
         if (diagnosis.IsSelected(Areas.Certificates) && !certificates.HasChecked(agent.Member.Id)) await CheckCertificateAsync(agent);
     }
 
@@ -37,6 +38,16 @@ internal sealed class AgentDiagnosis(DoctorClient client, Diagnosis diagnosis, R
         key is "restore" or "restore_resumes_peerings" or "initial_state_level"
         || key.StartsWith("acl.initial_tokens.", StringComparison.Ordinal)
         || (key == "encrypt" && agent is { HasGossipKey: true, JoinError: "" });
+
+    private void CheckDisk(AgentInfo agent)
+    {
+        if (agent.DiskError.Length > 0)
+            diagnosis.AddCause(Areas.Disks, $"{agent.Node} cannot write its data directory: {agent.DiskError}", "df -h");
+        if (agent.PendingChangesError.Length == 0) return;
+        diagnosis.AddWarning(
+            Areas.Disks,
+            $"{agent.Node} has not stored deregistrations or maintenance mode, so a restart would undo them: {agent.PendingChangesError}");
+    }
 
     private void ReportChange(string key, string node)
     {

@@ -35,6 +35,12 @@ internal sealed class AgentInfo(JsonElement root)
     /// <summary>Why the last reload was rejected; empty if it succeeded.</summary>
     public string ReloadError { get; } = GetStat(root, "configuration", "reload_error");
 
+    /// <summary>Why a client cannot write its data directory; empty if it can.</summary>
+    public string DiskError { get; } = GetStat(root, "data_dir", "write_error");
+
+    /// <summary>Why deregistrations or changes of maintenance mode are not stored; empty if all are.</summary>
+    public string PendingChangesError { get; } = GetStat(root, "data_dir", "pending_changes");
+
     /// <summary>The local registrations that the catalog rejects.</summary>
     public (string Name, string Reason)[] Rejections { get; } =
         [.. root.Field("Stats").Members("catalog_refuses").Select(static each => (each.Name, each.Value.Text()))];

@@ -97,15 +97,30 @@ internal sealed class ServerDiagnosis(DoctorClient client, Diagnosis diagnosis, 
         }
     }
 
-    private void Check(SurveyedServer server)
+    private void CheckDisk(SurveyedServer server)
     {
+        if (server.IsDataMissing)
+        {
+            string message = $"the data directory of {server.Name} was deleted or moved while it was running, so it loses its state when "
+                + "it stops. Save a snapshot before you restart it";
+            diagnosis.AddCause(Areas.Disks, message, remedies.FormatForDatacenter("snapshot save", "backup.snap"));
+        }
+        else if (server.DiskError.Length > 0)
+        {
+            diagnosis.AddCause(Areas.Disks, $"{server.Name} cannot write its data directory: {server.DiskError}", "df -h");
+        }
+
         if (server.DiskBytes > 0 && (server.DiskFreeBytes < Gigabyte / 2 || server.DiskFreeBytes < server.DiskBytes / 20))
         {
             string free = (server.DiskFreeBytes / (double)Gigabyte).ToString("0.0", CultureInfo.InvariantCulture);
             string message = $"{server.Name} has {free} GB free for its data directory; its writes will fail when the disk is full";
             diagnosis.AddCause(Areas.Disks, message, "df -h");
         }
+    }
 
+    private void Check(SurveyedServer server)
+    {
+        CheckDisk(server);
         if (server.ClockAhead.Duration() > s_clockTolerance)
         {
             string side = server.ClockAhead > TimeSpan.Zero ? "ahead of" : "behind";

@@ -51,6 +51,10 @@ internal sealed class SurveyedServer(JsonElement item)
 
     public ulong DiskFreeBytes { get; } = item.Field("Report").Number("DiskFreeBytes");
 
+    public string DiskError { get; } = item.Field("Report").Text("DiskError");
+
+    public bool IsDataMissing { get; } = item.Field("Report").Flag("DataMissing");
+
     /// <summary>In seconds since the Unix epoch; 0 if the server has no certificate.</summary>
     public long CertificateExpiry { get; } = (long)item.Field("Report").Field("CertificateEnd").Real();
 

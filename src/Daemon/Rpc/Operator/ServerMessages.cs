@@ -19,6 +19,14 @@ public sealed record ServerReport
 
     public long DiskFreeBytes { get; init; }
 
+    /// <summary>Why the data directory cannot be written. Omitted if it can.</summary>
+    [Field(OmitEmpty = true)]
+    public string DiskError { get; init; } = "";
+
+    /// <summary>Whether the Raft data was deleted or moved while the server was running. Omitted if false.</summary>
+    [Field(OmitEmpty = true)]
+    public bool DataMissing { get; init; }
+
     /// <summary>The expiry of the server's certificate, in seconds since the Unix epoch; 0 if it has none.</summary>
     public long CertificateEnd { get; init; }
 

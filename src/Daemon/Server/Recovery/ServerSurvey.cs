@@ -30,6 +30,8 @@ internal sealed class ServerSurvey(
     /// <summary>The RPC protocol version that every server supports.</summary>
     private const int CallVersion = 2;
 
+    private readonly WriteProbe? _disk = ServerStorage.IsOnDisk(config) ? new WriteProbe(config.Node.DataDir, server.Time) : null;
+
     public void AddTo(MethodTable table) => table
         .Serve(OperatorMethods.ServerReport, async _ => RpcResult<ServerReport>.Ok(await ReportAsync()))
         .Serve(OperatorMethods.Servers, async request =>
@@ -155,6 +157,7 @@ internal sealed class ServerSurvey(
 
     private async Task<ServerReport> ReportAsync()
     {
+        string? diskError = _disk is null ? null : await _disk.FindErrorAsync();
         RaftStatus status = server.Consensus.Status;
         bool isCaUninitialized = server.Acl.HasMesh && server.ConsistentReadReady && await ca.ActiveAsync() is null;
         CaHealth caHealth = server.ConsistentReadReady ? ca.GetHealth() : default;
@@ -165,6 +168,8 @@ internal sealed class ServerSurvey(
             ClockNs = Nanoseconds(server.Time.GetUtcNow()),
             DiskBytes = size,
             DiskFreeBytes = free,
+            DiskError = diskError ?? "",
+            DataMissing = ServerStorage.IsMissing(config),
             CertificateEnd = tls.Certificate is { } own ? new DateTimeOffset(own.NotAfter).ToUnixTimeSeconds() : 0,
             Leader = status.LeaderAddress,
             LastContact = ServerStats.LastContact(status, server.Time),
