@@ -85,7 +85,8 @@ internal sealed class MemoryHost(MemoryNetwork network, IPAddress address, TimeP
     private void Establish(IPEndPoint remote, TaskCompletionSource<ITcpSocket> connected)
     {
         if (connected.Task.IsCompleted) return;
-        if (IsDead || network.FindHost(remote.Address) is not { } peer || !peer._listeners.TryGetValue(remote.Port, out Listener? listener))
+        if (IsDead || network.IsRejected(address, remote) || network.FindHost(remote.Address) is not { } peer
+            || !peer._listeners.TryGetValue(remote.Port, out Listener? listener))
         {
             connected.SetException(new SocketException((int)SocketError.ConnectionRefused));
             return;

@@ -10,6 +10,7 @@ internal sealed class MemoryNetwork(TimeProvider time, int seed)
     private readonly Random _random = new(seed);
     private readonly Dictionary<IPAddress, MemoryHost> _hosts = [];
     private readonly List<HashSet<IPAddress>> _partitions = [];
+    private readonly HashSet<IPAddress> _withoutRpcs = [];
     private readonly Dictionary<IPAddress, long> _rpcBytes = [];
 
     /// <summary>The links that have undelivered segments.</summary>
@@ -30,9 +31,25 @@ internal sealed class MemoryNetwork(TimeProvider time, int seed)
         lock (Gate) _partitions.Add([.. side.Select(static agent => agent.Address)]);
     }
 
+    /// <summary>Resets an agent's connections to the servers' RPC ports, and rejects new ones until <see cref="Heal"/>.</summary>
+    public void RejectRpcs(ClusterAgent agent)
+    {
+        lock (Gate)
+        {
+            _withoutRpcs.Add(agent.Address);
+            MemorySocket[] sockets = [.. _hosts.Values.SelectMany(static host => host.Sockets)];
+            foreach (MemorySocket socket in sockets.Where(each => IsRejected(each.RemoteEndPoint.Address, each.LocalEndPoint))) socket.Abort();
+        }
+    }
+
     public void Heal()
     {
-        lock (Gate) _partitions.Clear();
+        lock (Gate)
+        {
+            _partitions.Clear();
+            _withoutRpcs.Clear();
+        }
+
         DeliverWaiting();
     }
 
@@ -53,6 +70,9 @@ internal sealed class MemoryNetwork(TimeProvider time, int seed)
     {
         lock (Gate) return _hosts[address] = new MemoryHost(this, address, hostTime);
     }
+
+    /// <summary>Requires <see cref="Gate"/>.</summary>
+    internal bool IsRejected(IPAddress from, IPEndPoint to) => to.Port == ServerPort && _withoutRpcs.Contains(from);
 
     internal MemoryHost? FindHost(IPAddress address) => _hosts.GetValueOrDefault(address);
 
