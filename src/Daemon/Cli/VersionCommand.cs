@@ -1,6 +1,7 @@
 using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Daemon.Config.Sources;
 using Consul.Fast.Daemon.Text;
+using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Daemon.Cli;
 
@@ -20,7 +21,7 @@ internal sealed class VersionCommand : FlagCommand
 
           Prints the Consul version whose API this binary implements, and the
           Consul.Fast version. CONSUL_FAST_API_VERSION selects the Consul version, as it
-          does for the agent.
+          does for the agent. The static binary also names its OpenSSL and glibc.
         """;
 
     protected override Task<int> ExecuteAsync(string[] arguments, CommandContext context) => Task.FromResult(Execute(context));
@@ -30,6 +31,7 @@ internal sealed class VersionCommand : FlagCommand
         string variable = EnvironmentSource.Variable("api-version");
         string name = context.Environment(variable) is { Length: > 0 } specified ? specified : ApiVersion.V110.Name;
         if (ApiVersion.Find(name) is not { } version) return context.Fail(ApiVersion.DescribeInvalid(variable, name));
+        (string OpenSsl, string Glibc)? linked = SystemLibraries.GetLinkedVersions();
         switch (_format.Value)
         {
             case "pretty":
@@ -38,9 +40,16 @@ internal sealed class VersionCommand : FlagCommand
                 context.Out.WriteLine(
                     "Protocol 2 spoken by default, understands 2 to 3 (agent will automatically use protocol >2 when speaking to "
                     + "compatible agents)");
+                if (linked is not null)
+                    context.Out.WriteLine($"Statically linked with OpenSSL {linked.Value.OpenSsl} and glibc {linked.Value.Glibc}");
                 context.Out.WriteLine();
                 return ExitCode.Success;
             case "json":
+                string libraries = linked is null ? "" : $"""
+                    ,
+                       "LinkedOpenSSL": "{linked.Value.OpenSsl}",
+                       "LinkedGlibc": "{linked.Value.Glibc}"
+                    """;
                 context.Out.WriteLine($$"""
                     {
                        "Version": "{{version.Release}}",
@@ -51,7 +60,7 @@ internal sealed class VersionCommand : FlagCommand
                           "Min": 2,
                           "Max": 3
                        },
-                       "ConsulFastVersion": "{{ConsulVersion.Product}}"
+                       "ConsulFastVersion": "{{ConsulVersion.Product}}"{{libraries}}
                     }
                     """);
                 return ExitCode.Success;

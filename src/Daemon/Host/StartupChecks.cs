@@ -27,7 +27,7 @@ internal static class StartupChecks
     public static void Check(AgentConfig config)
     {
         CheckDefaultPolicy(config.Acl);
-        CheckOpenSsl();
+        if (SystemLibraries.CheckOpenSsl() is { } missing) throw new ConfigException(missing);
         CheckProtocol(config.Node.Protocol);
         if (IntroTokens.Check(config.AutoConfig) is { } problem) throw new ConfigException(problem);
         if (InitialTokenRules.Check(config.Acl) is { } error) throw new ConfigException(error);
@@ -83,12 +83,6 @@ internal static class StartupChecks
     {
         if (acl.DefaultPolicy is not ("allow" or "deny"))
             throw new ConfigException($"unexpected ACL default policy value of \"{acl.DefaultPolicy}\"");
-    }
-
-    private static void CheckOpenSsl()
-    {
-        if (!PlatformTls.IsOpenSslMissing()) return;
-        throw new ConfigException("OpenSSL is not installed: cannot load libssl.so.3. Install the libssl3 or openssl-libs package");
     }
 
     private static void CheckProtocol(int version)

@@ -39,6 +39,16 @@ public static class PlatformFiles
         File.SetUnixFileMode(path, mode);
     }
 
+    /// <summary>
+    /// Returns the directory for a temporary copy of a file: the system's, or the file's own on a host without <c>/tmp</c> and
+    /// <c>TMPDIR</c>, such as an empty container.
+    /// </summary>
+    public static string GetTemporaryDirectory(string file)
+    {
+        string system = Path.GetTempPath();
+        return system != "/tmp/" || Directory.Exists(system) ? system : Path.GetDirectoryName(file) ?? system;
+    }
+
     /// <summary>Returns the file system that contains a path.</summary>
     /// <exception cref="IOException">The path is on a Windows network share.</exception>
     public static DriveInfo GetDrive(string path)

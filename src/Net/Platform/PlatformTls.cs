@@ -1,6 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Net.Security;
-using System.Runtime.InteropServices;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 
@@ -11,9 +10,6 @@ public static class PlatformTls
 {
     /// <summary>False if the operating system selects the cipher suites.</summary>
     public static bool CanSelectCipherSuites => !OperatingSystem.IsWindows();
-
-    /// <summary>Whether OpenSSL is required but absent. The runtime would abort the process at the first hash or certificate.</summary>
-    public static bool IsOpenSslMissing() => OperatingSystem.IsLinux() && !CanLoad("libssl.so.3") && !CanLoad("libssl.so.1.1");
 
     /// <summary>Removes TLS 1.3 on macOS, where .NET cannot serve it, unless no other version remains.</summary>
     [SuppressMessage("Security", "CA5398", Justification = "Narrows the versions that the operator has configured.")]
@@ -27,11 +23,4 @@ public static class PlatformTls
     public static SslStreamCertificateContext CreateContext(X509Certificate2 certificate, X509Certificate2Collection issuers) =>
         SslStreamCertificateContext.Create(
             OperatingSystem.IsWindows() ? WindowsKeyStore.Import(certificate) : certificate, issuers, offline: true);
-
-    private static bool CanLoad(string library)
-    {
-        if (!NativeLibrary.TryLoad(library, out nint handle)) return false;
-        NativeLibrary.Free(handle);
-        return true;
-    }
 }

@@ -10,8 +10,7 @@ namespace Consul.Fast.Net.Platform;
 /// </remarks>
 public static class ProcessTimeZone
 {
-    internal const string Variable = "TZ";
-
+    private const string Variable = "TZ";
     private const string Utc = "UTC0";
 
     private static TimeZoneInfo? _host;
@@ -33,6 +32,6 @@ public static class ProcessTimeZone
         TimeZoneInfo.ClearCachedData();
         _ = TimeZoneInfo.Local;
         Environment.SetEnvironmentVariable(Variable, inherited);
-        NativeEnvironment.Set(Variable, Utc);
+        NativeEnvironment.Override(Variable, Utc);
     }
 }

@@ -1,3 +1,5 @@
+using Consul.Fast.Net.Platform;
+
 namespace Consul.Fast.Net.Tls;
 
 /// <summary>Says how to fix a certificate or key file that cannot be read.</summary>
@@ -9,7 +11,7 @@ public static class FileRemedy
     {
         if (error is UnauthorizedAccessException && !Directory.Exists(path))
         {
-            string user = Environment.UserName.Length > 0 ? $"user {Environment.UserName}" : "this user";
+            string user = ProcessUser.FindName() is { } name ? $"user {name}" : "this user";
             return $" (make it readable by {user}, or correct {setting})";
         }
 

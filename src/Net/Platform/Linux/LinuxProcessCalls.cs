@@ -50,8 +50,7 @@ internal sealed partial class LinuxProcessCalls : IProcessCalls
         using var file = new SafeFileHandle(descriptor, ownsHandle: true);
         RandomAccess.Write(file, fileContent, 0);
         string[] args = command($"/dev/fd/{descriptor}");
-        // The program inherits libc's environment, in which the zone was replaced.
-        NativeEnvironment.Set(ProcessTimeZone.Variable, Environment.GetEnvironmentVariable(ProcessTimeZone.Variable));
+        NativeEnvironment.Restore();
         _ = ExecPath(args[0], [.. args, null]);
         int error = Marshal.GetLastPInvokeError();
         string message = $"{args[0]}: {GoErrors.SystemText(error)}";
