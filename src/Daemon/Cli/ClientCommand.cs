@@ -13,6 +13,8 @@ internal abstract class ClientCommand : FlagCommand
     /// <summary>The prefix of error messages about the address, token or certificates.</summary>
     protected virtual string ConnectPrefix => "Error connecting to Consul agent: ";
 
+    protected override bool UsesSystemCas(CommandContext context) => !Shared.HasCa(context);
+
     /// <summary>Creates a client from the flags and environment. Prints the error and returns null if they are invalid.</summary>
     protected ConsulClient? Connect(CommandContext context)
     {

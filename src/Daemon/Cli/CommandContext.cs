@@ -44,6 +44,9 @@ internal sealed class CommandContext
     /// <summary>Returns false once standard output is closed. Further writes are discarded.</summary>
     public Func<bool> IsOutputRead { get; init; } = static () => true;
 
+    /// <summary>Stops the whole process from reading the system's CAs. Does nothing if the command shares its process.</summary>
+    public Action DisableSystemCas { get; init; } = static () => { };
+
     public bool IsOutputTerminal { get; init; }
 
     public bool IsErrorTerminal { get; init; }
@@ -62,6 +65,7 @@ internal sealed class CommandContext
             VariableNames = static () => System.Environment.GetEnvironmentVariables().Keys.Cast<string>(),
             Program = ProgramName.GetCurrent(),
             IsOutputRead = CurrentPlatform.Processes.IsOutputRead,
+            DisableSystemCas = SystemTrustStore.Disable,
             IsOutputTerminal = !Console.IsOutputRedirected,
             IsErrorTerminal = !Console.IsErrorRedirected,
         };

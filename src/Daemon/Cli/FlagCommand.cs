@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Config.Flags;
+using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Daemon.Cli;
 
@@ -28,9 +29,11 @@ internal abstract class FlagCommand : ICommand
             return context.Fail(FlagErrorPrefix + error + Flags.Hint);
         }
 
-        return Flags.Misplaced(FreeArguments) is { } flag
-            ? context.Fail($"Flags must come before the arguments, but {flag} comes after them")
-            : await ExecuteAsync(Flags.Arguments, context);
+        if (Flags.Misplaced(FreeArguments) is { } flag)
+            return context.Fail($"Flags must come before the arguments, but {flag} comes after them");
+        if (UsesCryptography && SystemLibraries.CheckOpenSsl() is { } missing) return context.Fail(missing);
+        if (!UsesSystemCas(context)) context.DisableSystemCas();
+        return await ExecuteAsync(Flags.Arguments, context);
     }
 
     /// <summary>Runs the command after flag parsing. <paramref name="arguments"/> are the positional arguments.</summary>
@@ -41,6 +44,12 @@ internal abstract class FlagCommand : ICommand
 
     /// <summary>The number of leading positional arguments that are allowed to look like flags.</summary>
     protected virtual int FreeArguments => 0;
+
+    /// <summary>Whether the command needs hashes, keys or certificates, apart from those of its connection to an agent.</summary>
+    protected virtual bool UsesCryptography => false;
+
+    /// <summary>Returns whether any connection may trust the system's CAs. Reading them takes most of a short command's CPU time.</summary>
+    protected virtual bool UsesSystemCas(CommandContext context) => true;
 
     /// <summary>Prints a message, a blank line and the help to standard error, and returns the error exit code.</summary>
     protected int FailWithHelp(CommandContext context, string message)

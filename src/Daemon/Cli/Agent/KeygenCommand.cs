@@ -18,6 +18,8 @@ internal sealed class KeygenCommand : FlagCommand
           -install". It needs no agent.
         """;
 
+    protected override bool UsesCryptography => true;
+
     protected override Task<int> ExecuteAsync(string[] arguments, CommandContext context)
     {
         context.Out.WriteLine(Convert.ToBase64String(RandomNumberGenerator.GetBytes(KeyBytes)));

@@ -12,6 +12,10 @@ internal abstract class CertificateCommand : FlagCommand
 
     protected override string FlagErrorPrefix => "Failed to parse args: ";
 
+    protected override bool UsesCryptography => true;
+
+    protected override bool UsesSystemCas(CommandContext context) => false;
+
     protected sealed override Task<int> ExecuteAsync(string[] arguments, CommandContext context)
     {
         try

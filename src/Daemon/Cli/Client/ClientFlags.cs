@@ -18,6 +18,9 @@ internal sealed class ClientFlags
     /// <summary>The variable in which <c>env.sh</c> lists the addresses of all servers, separated by spaces.</summary>
     public const string ServersVariable = "CONSUL_HTTP_SERVERS";
 
+    private const string CaFileVariable = "CONSUL_CACERT";
+    private const string CaPathVariable = "CONSUL_CAPATH";
+
     private readonly Flag<string> _address;
     private readonly Flag<string> _token;
     private readonly Flag<string> _tokenFile;
@@ -73,6 +76,10 @@ internal sealed class ClientFlags
         return _address.Value.Length == 0 && servers.Contains(address) ? [.. servers.Except([address])] : [];
     }
 
+    /// <summary>Returns whether a flag or variable replaces the system's CAs.</summary>
+    public bool HasCa(CommandContext context) =>
+        Pick(_caFile, CaFileVariable, context).Length > 0 || Pick(_caPath, CaPathVariable, context).Length > 0;
+
     /// <summary>Merges the flags and environment variables into client settings.</summary>
     public ClientSettings Resolve(CommandContext context) => new()
     {
@@ -85,8 +92,8 @@ internal sealed class ClientFlags
         // A token file takes precedence over a token, but a flag takes precedence over the environment.
         TokenFile = _token.Value.Length > 0 ? _tokenFile.Value : Pick(_tokenFile, "CONSUL_HTTP_TOKEN_FILE", context),
         BasicAuth = context.Environment("CONSUL_HTTP_AUTH") ?? "",
-        CaFile = Pick(_caFile, "CONSUL_CACERT", context),
-        CaPath = Pick(_caPath, "CONSUL_CAPATH", context),
+        CaFile = Pick(_caFile, CaFileVariable, context),
+        CaPath = Pick(_caPath, CaPathVariable, context),
         ClientCert = Pick(_clientCert, "CONSUL_CLIENT_CERT", context),
         ClientKey = Pick(_clientKey, "CONSUL_CLIENT_KEY", context),
         TlsServerName = Pick(_tlsServerName, "CONSUL_TLS_SERVER_NAME", context),

@@ -54,6 +54,12 @@ internal sealed class ClientTls
     public static bool TryLoad(ClientSettings settings, out ClientTls tls, out string error)
     {
         tls = new ClientTls(settings);
+        if (IsConfigured(settings) && SystemLibraries.CheckOpenSsl() is { } missing)
+        {
+            error = missing;
+            return false;
+        }
+
         return TryLoadRoots(settings, tls.Options, out error) && TryLoadClientCertificate(settings, tls.Options, out error);
     }
 
@@ -91,6 +97,10 @@ internal sealed class ClientTls
 
         return null;
     }
+
+    private static bool IsConfigured(ClientSettings settings) =>
+        settings is not { CaFile: "", CaPath: "", ClientCert: "" }
+        || (AgentAddress.TryRead(settings, out AgentAddress address, out _) && address.Scheme == "https");
 
     private bool Verify(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
     {

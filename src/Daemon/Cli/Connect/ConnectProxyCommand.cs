@@ -65,6 +65,8 @@ internal sealed class ConnectProxyCommand : ClientCommand
                   -listen :8443 -service-addr 127.0.0.1:8080
         """;
 
+    protected override bool UsesCryptography => true;
+
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
     {
         if (arguments.Length > 0) return context.Fail("Should have no non-flag arguments.");

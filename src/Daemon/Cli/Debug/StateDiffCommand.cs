@@ -1,6 +1,7 @@
 using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Net.Platform;
 using Consul.Fast.Storage.Inspection;
 using Consul.Fast.Storage.Snapshots;
 
@@ -38,6 +39,8 @@ internal sealed class StateDiffCommand : FlagCommand
           if they differ.
         """;
 
+    protected override bool UsesCryptography => true;
+
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
     {
         if (arguments.Length != 2) return context.Fail($"Two snapshots are needed (expected 2 arguments, got {arguments.Length})");
@@ -47,7 +50,8 @@ internal sealed class StateDiffCommand : FlagCommand
         {
             try
             {
-                using ReadSnapshot snapshot = await SavedState.OpenAsync(arguments[i], Path.GetTempPath(), context.Cancellation);
+                using ReadSnapshot snapshot =
+                    await SavedState.OpenAsync(arguments[i], PlatformFiles.GetTemporaryDirectory(arguments[i]), context.Cancellation);
                 states[i] = ScratchState.Restore(snapshot.State);
             }
             catch (Exception damage) when (damage is InvalidDataException or SnapshotFileException)

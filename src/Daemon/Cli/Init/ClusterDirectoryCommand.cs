@@ -11,6 +11,10 @@ internal abstract class ClusterDirectoryCommand : FlagCommand
 
     protected ClusterDirectoryCommand() => _directory = Flags.String("dir", "The `directory` that holds the cluster's files.", "cluster");
 
+    protected override bool UsesCryptography => true;
+
+    protected override bool UsesSystemCas(CommandContext context) => false;
+
     protected sealed override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
     {
         try

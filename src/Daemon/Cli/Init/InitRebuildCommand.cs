@@ -2,6 +2,7 @@ using Consul.Fast.Daemon.Cli.Credentials;
 using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Net.Platform;
 using Consul.Fast.Storage.Snapshots;
 
 namespace Consul.Fast.Daemon.Cli.Init;
@@ -95,7 +96,7 @@ internal sealed class InitRebuildCommand : HostFilesCommand
         try
         {
             await using FileStream archive = File.OpenRead(path);
-            using ReadSnapshot snapshot = await SnapshotArchive.ReadAsync(archive, Path.GetTempPath(), cancellation);
+            using ReadSnapshot snapshot = await SnapshotArchive.ReadAsync(archive, PlatformFiles.GetTemporaryDirectory(path), cancellation);
             var origin = new SnapshotOrigin(snapshot.State);
             origin.Check(datacenter, secrets);
             return (File.OpenRead(path), origin);

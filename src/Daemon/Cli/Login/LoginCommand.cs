@@ -48,6 +48,10 @@ internal sealed class LoginCommand : ClientCommand
           ACL token with "consul-fast logout" when it is no longer needed.
         """;
 
+    protected override bool UsesCryptography => _aws.IsEnabled;
+
+    protected override bool UsesSystemCas(CommandContext context) => _aws.IsEnabled || base.UsesSystemCas(context);
+
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
     {
         if (arguments.Length > 0) return context.Fail("Should have no non-flag arguments.");

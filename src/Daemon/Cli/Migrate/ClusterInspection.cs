@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Compatibility;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Net.Platform;
 using Consul.Fast.Storage.Snapshots;
 using Consul.Fast.Storage.State.Downgrade;
 
@@ -21,7 +22,7 @@ internal sealed record ClusterInspection(SnapshotCompatibility Compatibility, st
     {
         try
         {
-            using ReadSnapshot snapshot = await SavedState.OpenAsync(path, Path.GetTempPath(), cancellation);
+            using ReadSnapshot snapshot = await SavedState.OpenAsync(path, PlatformFiles.GetTemporaryDirectory(path), cancellation);
             var compatibility = new SnapshotCompatibility();
             await using var state = new DowngradedState(snapshot.State, observer: compatibility.Observe);
             await state.CopyToAsync(Stream.Null, cancellation);

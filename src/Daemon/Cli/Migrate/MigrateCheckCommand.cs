@@ -53,6 +53,8 @@ internal sealed class MigrateCheckCommand : FlagCommand
           Exits with 0 if the host is ready, 2 if it has problems, and 1 on an error.
         """;
 
+    protected override bool UsesCryptography => true;
+
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
     {
         try

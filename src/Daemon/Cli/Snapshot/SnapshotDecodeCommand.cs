@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text.Json;
 using Consul.Fast.Consensus;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Net.Platform;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Inspection;
 using Consul.Fast.Storage.Snapshots;
@@ -28,6 +29,8 @@ internal sealed class SnapshotDecodeCommand : FlagCommand
           The output contains token secrets and private keys. Peering secrets are hidden.
         """;
 
+    protected override bool UsesCryptography => true;
+
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
     {
         if (arguments.Length == 0) return context.Fail("Missing FILE argument");
@@ -35,7 +38,7 @@ internal sealed class SnapshotDecodeCommand : FlagCommand
         ReadSnapshot? snapshot = null;
         try
         {
-            snapshot = await SavedState.OpenAsync(arguments[0], Path.GetTempPath(), context.Cancellation);
+            snapshot = await SavedState.OpenAsync(arguments[0], PlatformFiles.GetTemporaryDirectory(arguments[0]), context.Cancellation);
             Print(snapshot, context);
             return ExitCode.Success;
         }

@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Net.Platform;
 using Consul.Fast.Storage.Snapshots;
 
 namespace Consul.Fast.Daemon.Cli.Snapshot;
@@ -31,6 +32,8 @@ internal sealed class SnapshotInspectCommand : FlagCommand
           each type of record. It reads only FILE, and needs no agent.
         """;
 
+    protected override bool UsesCryptography => true;
+
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
     {
         if (arguments.Length == 0) return context.Fail("Missing FILE argument");
@@ -39,7 +42,8 @@ internal sealed class SnapshotInspectCommand : FlagCommand
         try
         {
             await using FileStream archive = File.OpenRead(arguments[0]);
-            using ReadSnapshot snapshot = await SnapshotArchive.ReadAsync(archive, Path.GetTempPath(), context.Cancellation);
+            using ReadSnapshot snapshot =
+                await SnapshotArchive.ReadAsync(archive, PlatformFiles.GetTemporaryDirectory(arguments[0]), context.Cancellation);
             var statistics = new SnapshotStatistics(snapshot.Meta, kv);
             await statistics.ReadAsync(snapshot.State, context.Cancellation);
             if (_format.Value is not ("pretty" or "json"))

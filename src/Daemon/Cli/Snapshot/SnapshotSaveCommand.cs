@@ -49,6 +49,8 @@ internal sealed class SnapshotSaveCommand : ClientCommand
           writes.
         """;
 
+    protected override bool UsesCryptography => true;
+
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
     {
         if (arguments.Length == 0) return context.Fail("Missing FILE argument");
@@ -166,7 +168,7 @@ internal sealed class SnapshotSaveCommand : ClientCommand
         await using FileStream input = File.OpenRead(path);
         try
         {
-            using ReadSnapshot snapshot = await SnapshotArchive.ReadAsync(input, Path.GetTempPath(), cancellation);
+            using ReadSnapshot snapshot = await SnapshotArchive.ReadAsync(input, PlatformFiles.GetTemporaryDirectory(path), cancellation);
             if (_level.Value == StateFeature.SupportedLevel) return null;
             await WriteAsync(temporary, async output =>
                 warnings.AddRange(await DowngradedArchive.WriteAsync(output, snapshot, (int)_level.Value, cancellation)));

@@ -2,6 +2,7 @@ using System.Globalization;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Compatibility;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Net.Platform;
 using Consul.Fast.Storage.Inspection;
 using Consul.Fast.Storage.Snapshots;
 
@@ -32,13 +33,16 @@ internal sealed class SnapshotVerifyCommand : FlagCommand
           would be missing, incorrect or without effect.
         """;
 
+    protected override bool UsesCryptography => true;
+
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
     {
         if (arguments.Length == 0) return context.Fail("Missing FILE argument");
         if (arguments.Length > 1) return context.Fail($"Too many arguments (expected 1, got {arguments.Length})");
         try
         {
-            using ReadSnapshot snapshot = await SavedState.OpenAsync(arguments[0], Path.GetTempPath(), context.Cancellation);
+            using ReadSnapshot snapshot =
+                await SavedState.OpenAsync(arguments[0], PlatformFiles.GetTemporaryDirectory(arguments[0]), context.Cancellation);
             var compatibility = new SnapshotCompatibility();
             bool isClean = Report(snapshot.Meta, ScratchState.Restore(snapshot.State, compatibility.Observe), compatibility, context.Out);
             if (compatibility.Error is { } error) return context.Fail($"Error verifying snapshot: {error}");
