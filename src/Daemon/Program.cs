@@ -8,4 +8,4 @@ ProcessUser.EnsureHome();
 ProcessTimeZone.UseUtc();
 CommandContext context = CommandContext.ForProcess();
 if (CurrentPlatform.CheckSelection(context.Environment(CurrentPlatform.Variable)) is { } error) return context.Fail(error);
-return await WindowsService.RunAsync(args, () => new CommandDispatcher(CommandList.All()).RunAsync(args, context));
+return await WindowsService.RunAsync(args, () => new CommandDispatcher(CommandList.For(args)).RunAsync(args, context));

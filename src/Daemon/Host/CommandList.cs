@@ -30,7 +30,7 @@ internal static class CommandList
     public static IReadOnlyList<ICommand> All() =>
     [
         .. AccessControl(),
-        new AgentCommand(static context => new AgentProcess(context)),
+        CreateAgent(),
         new BenchCommand(),
         .. Records(),
         .. Mesh(),
@@ -95,6 +95,24 @@ internal static class CommandList
         new VersionCommand(),
         new WatchCommand(),
     ];
+
+    /// <summary>
+    /// Returns at least the commands that the arguments can select. Creating all of them would take a fifth of a short command's CPU time.
+    /// </summary>
+    public static IReadOnlyList<ICommand> For(string[] args) => args.FirstOrDefault() switch
+    {
+        "acl" => AccessControl(),
+        "agent" => [CreateAgent()],
+        "catalog" or "checks" or "config" => Records(),
+        "connect" => Mesh(),
+        "kv" => Keys(),
+        "operator" => Operator(),
+        "peering" => Peering(),
+        "services" => Services(),
+        _ => All(),
+    };
+
+    private static AgentCommand CreateAgent() => new(static context => new AgentProcess(context));
 
     private static IReadOnlyList<ICommand> Operator() =>
     [

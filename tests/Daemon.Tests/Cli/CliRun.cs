@@ -32,7 +32,7 @@ internal sealed record CliRun(int Exit, string Out, string Error)
             VariableNames = () => environment.Keys,
             Cancellation = cancellation,
         };
-        int exit = await new CommandDispatcher(commands ?? CommandList.All()).RunAsync(args, context);
+        int exit = await new CommandDispatcher(commands ?? CommandList.For(args)).RunAsync(args, context);
         return new CliRun(exit, Encoding.Latin1.GetString(output.ToArray()), error.ToString());
     }
 }
