@@ -3,7 +3,9 @@
 
 readonly runtime="linux-$(uname -m | sed -e s/x86_64/x64/ -e s/aarch64/arm64/)"
 readonly binary=artifacts/publish/consul-fast
-readonly size_limit=$((48 * 1024 * 1024))
+# Empty on architectures without a static binary.
+readonly static_binary=$([ "$runtime" != linux-x64 ] || echo artifacts/static/consul-fast)
+readonly size_limit=$((66 * 1024 * 1024))
 
 # Style rules are errors of the build; what it does not see is white space.
 check_sources() {
@@ -22,18 +24,22 @@ build_with_analyzers() {
     CI=true build
 }
 
-# Must follow a build, whose assembly it reuses. Compiler and trimming warnings are errors.
+# Must follow a build, whose assembly it reuses. Compiler and trimming warnings are errors. The native compiler runs once.
 publish() {
     rm -rf artifacts/publish
     install_debian $compiler_packages &&
-        dotnet publish src/Daemon -c Release -r "$runtime" -o artifacts/publish -p:ReuseDaemonAssembly=true -v quiet -clp:NoSummary
+        dotnet publish src/Daemon -c Release -r "$runtime" -o artifacts/publish -p:ReuseDaemonAssembly=true -v quiet -clp:NoSummary ||
+        return 1
+    [ -z "$static_binary" ] || ReuseDaemonAssembly=true dotnet msbuild packaging/linux.proj -t:Static -v:quiet -nologo
 }
 
 check_size() {
-    local size
-    size=$(stat -c %s $binary) || return 1
-    echo "$binary: $size bytes, limit $size_limit"
-    [ "$size" -le $size_limit ]
+    local file size
+    for file in $binary $static_binary; do
+        size=$(stat -c %s "$file") || return 1
+        echo "$file: $size bytes, limit $size_limit"
+        [ "$size" -le $size_limit ] || return 1
+    done
 }
 
 # prepare_suites COMMIT...

@@ -32,6 +32,8 @@ internal sealed class RenewingCluster : IDisposable
     /// <summary>Gives a host a new address, which only its configuration makes it use.</summary>
     public IPAddress Move(string host) => _addresses[host] = Loopback.PrivateAddress();
 
+    public int GetProcessId(string host) => _agents[host].Process.Id;
+
     public string GetLog(string host) => _agents[host].Output.Text;
 
     /// <param name="hosts">A name that starts with "s" is a server.</param>

@@ -7,5 +7,6 @@ namespace Consul.Fast.EndToEnd.Tests;
 public sealed class SyncFaultFactAttribute : FactAttribute
 {
     public SyncFaultFactAttribute() =>
-        Skip = Environment.GetEnvironmentVariable("CONSUL_FAST_REQUIRE_PEERS") == "1" ? null : SyncFaults.Missing;
+        Skip = ProgramFile.IsStatic ? SharedLibraryFactAttribute.Reason
+            : Environment.GetEnvironmentVariable("CONSUL_FAST_REQUIRE_PEERS") == "1" ? null : SyncFaults.Missing;
 }
