@@ -53,7 +53,9 @@ internal sealed class CheckEnvironment : IDisposable
     public int OutputMaxSize { get; init; } = KeyDefaults.Int("check_output_max_size");
 
     /// <summary>Shortest time between two runs; shorter intervals are raised to it.</summary>
-    public TimeSpan MinInterval { get; init; } = TimeSpan.FromSeconds(1);
+    public TimeSpan MinInterval { get; init; } = DefaultMinInterval;
+
+    public static TimeSpan DefaultMinInterval => TimeSpan.FromSeconds(1);
 
     public void Dispose() => Scripts.Dispose();
 }
