@@ -148,7 +148,7 @@ internal sealed class ClusterAgent : IAsyncDisposable
         // The API is served by MemoryHttpServer, and no port of the real network is opened.
         string[] own = [$"-node={Name}", $"-bind={Address}", $"-data-dir={DataDirectory}", "-hcl=ports { http = -1 dns = -1 grpc = -1 }"];
         Assert.True(flagSet.TryParse([.. own, .. Flags], out string error), error);
-        var input = new ConfigInput(flags.ToSource(), flags.ConfigFiles, flags.Format, flags.Hcl, flags.Dev);
+        ConfigInput input = flags.ToInput();
         return AgentCommand.Prepare(ConfigLoader.Load(input, ConfigEnvironment.ForHost(new Dictionary<string, string>())).Config);
     }
 

@@ -69,6 +69,9 @@ internal sealed record AgentConfig
     /// <summary>Settings that are configured but have no effect.</summary>
     public IReadOnlyList<string> WithoutEffect { get; init; } = [];
 
+    /// <summary>The variables and files that are ignored, such as <c>file /etc/consul.d/acl.conf</c>.</summary>
+    public IReadOnlyList<string> IgnoredSources { get; init; } = [];
+
     /// <summary>Settings that changed in a reload but need a restart to take effect.</summary>
     public IReadOnlyList<string> WaitForRestart { get; init; } = [];
 

@@ -8,6 +8,8 @@ namespace Consul.Fast.Daemon.Config;
 internal sealed record ConfigEnvironment(
     IReadOnlyDictionary<string, string> Variables, INetworkInterfaces Interfaces, Func<string> HostName)
 {
+    public const string IntroTokenVariable = "CONSUL_INTRO_TOKEN";
+
     /// <summary>The value of <c>CONSUL_INTRO_TOKEN</c>, which overrides <c>auto_config.intro_token</c>; empty if unset.</summary>
     public string IntroToken { get; init; } = "";
 
@@ -18,7 +20,7 @@ internal sealed record ConfigEnvironment(
     public static ConfigEnvironment ForHost(IReadOnlyDictionary<string, string> variables) =>
         new(variables, new HostNetworkInterfaces(), ReadHostName)
         {
-            IntroToken = Environment.GetEnvironmentVariable("CONSUL_INTRO_TOKEN") ?? "",
+            IntroToken = Environment.GetEnvironmentVariable(IntroTokenVariable) ?? "",
         };
 
     /// <summary>Returns this host's environment without the variables that map to keys and flags.</summary>

@@ -1,5 +1,5 @@
-using System.Text;
 using Consul.Fast.Daemon.Config.Build;
+using Consul.Fast.Daemon.Config.Origins;
 using Consul.Fast.Daemon.Config.Schema;
 using Consul.Fast.Daemon.Config.Sources;
 
@@ -14,6 +14,9 @@ internal sealed record ConfigInput(
 {
     /// <summary>Settings received from the servers, not yet decoded. They have the lowest precedence.</summary>
     public ConfigObject? AutoConfig { get; init; }
+
+    /// <summary>The <c>-set</c> flags, in order.</summary>
+    public IReadOnlyList<SettingAssignment> Assignments { get; init; } = [];
 }
 
 /// <param name="Warnings">Warnings to print or log; they do not affect the configuration.</param>
@@ -22,7 +25,14 @@ internal sealed record ConfigInput(
 /// <param name="Environment">The host environment used for this load.</param>
 internal sealed record LoadedConfig(
     AgentConfig Config, IReadOnlyList<string> Warnings, IReadOnlyList<string> NotYetEffective, ConfigObject Source,
-    ConfigEnvironment Environment);
+    ConfigEnvironment Environment)
+{
+    /// <summary>The sources, in the order in which they were merged.</summary>
+    public IReadOnlyList<ConfigLayer> Layers { get; init; } = [];
+
+    /// <summary>The environment variables whose values contain secret settings.</summary>
+    public IReadOnlyList<string> SecretVariables { get; init; } = [];
+}
 
 /// <summary>
 /// Loads the configuration from all sources. Flags override the environment, and the environment overrides files; lists are concatenated.
@@ -54,29 +64,18 @@ internal static class ConfigLoader
 
     private static LoadedConfig Load(ConfigInput input, ConfigEnvironment environment, List<string> warnings)
     {
-        var variables = new EnvironmentSource(environment.Variables);
-        ConfigObject flags = SourceDecoder.Decode(input.Flags, "flags");
-        ConfigObject variableValues = SourceDecoder.Decode(variables.Read(), "environment");
-        // Unlike unknown keys in a file, unknown variables only warn: the environment is shared and must not keep the agent from starting.
-        warnings.AddRange(variables.Remarks());
+        var variables = new EnvironmentSource(environment.Variables, warnings);
+        ConfigLayer variableValues = variables.Read();
         if (environment.Variables.Keys.Any(static name => name.StartsWith("HCP_", StringComparison.Ordinal)))
             warnings.Add("HCP_* variables have no effect: this binary does not connect to HCP");
         bool devMode = input.Dev ?? variables.Dev() ?? false;
         string format = input.Format ?? variables.Format() ?? "";
 
-        // Top-level lists come first, so that entries from flags precede entries from files in a concatenated list.
-        List<ConfigObject> sources = [TopLevelLists(flags, wanted: true), TopLevelLists(variableValues, wanted: true)];
-        if (input.AutoConfig is { } autoConfig) sources.Insert(0, SourceDecoder.Decode(autoConfig, "the settings from the servers"));
         string[] paths = [.. variables.ConfigFiles(), .. input.Files];
         List<string> skipped = [];
-        ConfigObject[] files = [.. FileSource.Read(paths, format, Skip)];
-        sources.AddRange(files);
-        sources.Add(TopLevelLists(variableValues, wanted: false));
-        if (variables.Hcl() is { } fragment) sources.Add(Fragment(fragment, "environment.hcl"));
-        sources.Add(TopLevelLists(flags, wanted: false));
-        sources.AddRange(input.Hcl.Select(static (text, i) => Fragment(text, $"flags-{i}.hcl")));
-        var merged = new ConfigObject();
-        foreach (ConfigObject source in sources) SourceMerger.Merge(merged, source);
+        ConfigLayer[] files = [.. FileSource.Read(paths, format, Skip)];
+        List<ConfigLayer> layers = Arrange(input, files, variableValues, variables.Hcl());
+        ConfigObject merged = SourceMerger.Merge(layers);
         AclBuilder.AddImpliedKeys(merged);
         if (paths.Length > 0 && files.Length == 0 && merged["data_dir"] is null && !devMode && !input.DefinitionsOnly)
             warnings.Add($"{string.Join(", ", paths)} has no configuration file. To create one for each host, run: consul-fast init -h");
@@ -87,12 +86,25 @@ internal static class ConfigLoader
             throw new ConfigException($"file {named} has unknown extension; rename it to end in .hcl or .json, or set -config-format");
         warnings.AddRange(builder.Warnings);
         if (variables.IsHelmImage && !input.DefinitionsOnly && merged["api_version"] is null) warnings.Add(HelmWarning);
-        warnings.AddRange(EssentialKeys.Where(key => merged[key] is null && sources.Exists(source => source[key] is ""))
+        warnings.AddRange(EssentialKeys.Where(key => merged[key] is null && layers.Exists(layer => layer.Values[key] is ""))
             .Select(static key => $"{key} is empty and is treated as unset"));
         IReadOnlyList<string> enterprise = KeysByEffect.Find(merged, KeyEffect.Enterprise);
         warnings.AddRange(enterprise.Select(Enterprise));
         IReadOnlyList<string> notYet = builder.NotYetEffective;
-        return new LoadedConfig(config with { WithoutEffect = [.. notYet, .. enterprise] }, warnings, notYet, merged, environment);
+        config = config with
+        {
+            WithoutEffect = [.. notYet, .. enterprise, .. builder.IgnoredKeys, .. UnusedInput.FindKeys(merged, layers)],
+            IgnoredSources =
+            [
+                .. variables.Ignored.Select(EnvironmentSource.Describe),
+                .. UnusedInput.FindFiles(skipped, merged, variables.ValueFiles).Select(static file => $"file {file}"),
+            ],
+        };
+        return new LoadedConfig(config, warnings, notYet, merged, environment)
+        {
+            Layers = layers,
+            SecretVariables = [.. variables.WithSecrets, .. FindOtherSecretVariables(layers, environment)],
+        };
 
         void Skip(string file)
         {
@@ -101,19 +113,49 @@ internal static class ConfigLoader
         }
     }
 
-    private static ConfigObject Fragment(string text, string source) => FileSource.Parse(Encoding.UTF8.GetBytes(text), json: false, source);
+    /// <summary>Returns all sources in ascending order of precedence.</summary>
+    private static List<ConfigLayer> Arrange(ConfigInput input, ConfigLayer[] files, ConfigLayer variables, ConfigLayer? variableHcl)
+    {
+        const string Servers = "the settings from the servers";
+        var flags = new ConfigLayer(ConfigLayerKind.Flags, "flags", SourceDecoder.Decode(input.Flags, "flags"));
+        var set = new ConfigLayer(ConfigLayerKind.SetFlags, "flag -set", SettingAssignment.Combine(input.Assignments, accumulates: true))
+        {
+            Assignments = input.Assignments,
+        };
+        List<ConfigLayer> layers = [];
+        if (input.AutoConfig is { } autoConfig)
+            layers.Add(new(ConfigLayerKind.Servers, Servers, SourceDecoder.Decode(autoConfig, Servers)));
+        // Top-level lists come first, so that entries from flags precede entries from files in a concatenated list.
+        layers.AddRange(TopLevelLists(flags, wanted: true), TopLevelLists(set, wanted: true), TopLevelLists(variables, wanted: true));
+        layers.AddRange(files);
+        layers.Add(TopLevelLists(variables, wanted: false));
+        if (variableHcl is not null) layers.Add(variableHcl);
+        layers.AddRange(TopLevelLists(flags, wanted: false), TopLevelLists(set, wanted: false));
+        layers.AddRange(input.Hcl.Select(
+            static (text, i) => new ConfigLayer(ConfigLayerKind.HclFlag, "flag -hcl", FileSource.ParseFragment(text, $"flags-{i}.hcl"))));
+        return layers;
+    }
+
+    private static IEnumerable<string> FindOtherSecretVariables(List<ConfigLayer> layers, ConfigEnvironment environment)
+    {
+        if (environment.IntroToken.Length > 0) yield return ConfigEnvironment.IntroTokenVariable;
+        foreach (ConfigLayer layer in layers)
+        {
+            if (layer.Variable is { } name && SettingSecrets.AreIn(layer.Values)) yield return name;
+        }
+    }
 
     private static string Enterprise(string key) => $"\"{key}\" is a Consul Enterprise configuration and will have no effect";
 
-    private static ConfigObject TopLevelLists(ConfigObject source, bool wanted)
+    private static ConfigLayer TopLevelLists(ConfigLayer layer, bool wanted)
     {
         var result = new ConfigObject();
-        foreach ((string name, object? value) in source.Pairs)
+        foreach ((string name, object? value) in layer.Values.Pairs)
         {
             bool isList = SchemaNode.Root.Find(name)?.Key.Type == KeyType.StringList;
             if (isList == wanted) result[name] = value;
         }
 
-        return result;
+        return layer with { Values = result };
     }
 }

@@ -32,6 +32,7 @@ internal static class ConfigReload
             // The node ID may come from the data directory instead of a key.
             Node = config.Node with { Id = startup.Config.Node.Id },
             WithoutEffect = next.Config.WithoutEffect,
+            IgnoredSources = next.Config.IgnoredSources,
             WaitForRestart = waiting,
         };
     }

@@ -6,12 +6,12 @@ using Consul.Fast.Daemon.AutoJoin;
 using Consul.Fast.Daemon.Cli;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Flags;
+using Consul.Fast.Daemon.Config.Origins;
 using Consul.Fast.Daemon.Config.Sources;
 using Consul.Fast.Daemon.Telemetry;
 using Consul.Fast.Daemon.Telemetry.Logging;
 using Consul.Fast.Daemon.Telemetry.Metrics;
 using Consul.Fast.Net.Platform;
-using Consul.Fast.Net.Transport;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Host;
@@ -26,6 +26,9 @@ internal sealed class AgentCommand : ICommand
     private readonly AgentFlags _flags;
     private readonly Flag<bool> _demo;
     private readonly Flag<bool> _validate;
+    private readonly Flag<bool> _strict;
+    private readonly Flag<bool> _printConfig;
+    private readonly Flag<string> _format;
 
     public AgentCommand(AgentProcessFactory factory)
     {
@@ -34,6 +37,10 @@ internal sealed class AgentCommand : ICommand
         _demo = _flagSet.Bool("demo", "Starts with sample services, health checks, keys and intentions. Requires -dev.");
         _validate = _flagSet.Bool(
             "validate", "Checks whether the agent could start on this host with these flags, variables and files, and exits.");
+        _strict = _flagSet.Bool("strict", "Makes -validate fail if a variable, a file or a key is ignored.");
+        _printConfig = _flagSet.Bool(
+            "print-config", "Prints each configured setting with its source and what it overrides, and exits. Secrets are hidden.");
+        _format = _flagSet.String("format", "Makes -print-config print text (pretty) or JSON (json).", "pretty");
     }
 
     public string Name => "agent";
@@ -44,7 +51,10 @@ internal sealed class AgentCommand : ICommand
         "Usage: consul-fast agent [options]\n\n"
         + "  Runs this node's agent in the foreground. It serves the HTTP API and DNS, runs\n"
         + "  health checks, and gossips with the other members. With -server, it also\n"
-        + "  stores the replicated state. SIGHUP reloads it; SIGINT and SIGTERM stop it."
+        + "  stores the replicated state. SIGHUP reloads it; SIGINT and SIGTERM stop it.\n\n"
+        + "  Every setting is also an environment variable, such as CONSUL_FAST_DATA_DIR\n"
+        + "  or CONSUL_FAST_ACL_ENABLED. Append _FILE to its name to read the value from a\n"
+        + "  file. Flags override variables, and variables override configuration files."
         + Examples.Format(Name),
         _flagSet);
 
@@ -59,15 +69,20 @@ internal sealed class AgentCommand : ICommand
             return Reject(context, $"error parsing flags: {error}{_flagSet.Hint}");
         }
 
-        if (_flagSet.Arguments.Length > 0) return Reject(context, $"Unexpected extra arguments: [{string.Join(' ', _flagSet.Arguments)}]");
         ConfigEnvironment environment = ConfigEnvironment.ForHost(context.GetVariables(EnvironmentSource.Prefix));
         try
         {
+            // First, so that the secret in "-set encrypt KEY" is not printed as an extra argument.
+            ConfigInput input = _flags.ToInput();
+            if (FindUsageError() is { } misuse) return Reject(context, misuse);
             if (_demo.Value && (_flags.Dev ?? new EnvironmentSource(environment.Variables).Dev()) != true)
                 return Reject(context, "-demo requires -dev");
-            LoadedConfig loaded = ConfigLoader.Load(Input(), environment);
+            LoadedConfig loaded = ConfigLoader.Load(input, environment);
             if (_demo.Value && DemoData.Check(loaded.Config) is { } unsuitable) return Reject(context, unsuitable);
-            if (_validate.Value) return Validate(loaded.Config, context);
+            if (_validate.Value) return await ValidateAsync(loaded, context);
+            if (_printConfig.Value) return PrintConfig(loaded, context);
+            // Child processes inherit the process's environment. A reload uses the copy that was taken above.
+            foreach (string name in loaded.SecretVariables) Environment.SetEnvironmentVariable(name, null);
             await using AgentLogging logging = AgentLogging.Create(
                 loaded.Config.Logging, context.RawOut, isJournal: SystemdService.IsJournal(StandardOutput, context.Environment));
             using ITimer readiness = SystemdService.LimitStartWait(context.Environment, TimeProvider.System);
@@ -85,11 +100,9 @@ internal sealed class AgentCommand : ICommand
         using var signals = new ProcessSignals(
             PosixSignal.SIGINT, PosixSignal.SIGTERM, PosixSignal.SIGHUP, ProcessSignals.UserOne, ProcessSignals.UserTwo);
         ILogger logger = logging.CreateLogger("agent");
-        LogRemarks(loaded, logger);
+        StartupWarnings.LogForSources(loaded, logger);
         if (loaded.Config.Node.StopOnStdinClose) StdinWatcher.Start(logger);
-        if (loaded.Config.Server.Enabled) OpenFiles.OfProcess.WarnWhenFew(logger);
-        if (loaded.Config.Server.Enabled && !CurrentPlatform.IsTestedForServers)
-            ProcessLog.UntestedPlatform(logger, CurrentPlatform.SystemName);
+        StartupWarnings.LogForHost(loaded.Config, logger);
         AgentConfig config = Prepare(loaded.Config);
         string hostName = environment.HostName();
         await using var sinks = new MetricSinks(config.Telemetry, hostName, logger);
@@ -130,7 +143,7 @@ internal sealed class AgentCommand : ICommand
         // Reloads the configuration, preserving the node ID.
         LoadedConfig Load(ConfigObject? autoConfig)
         {
-            LoadedConfig next = ConfigLoader.Load(Input() with { AutoConfig = autoConfig }, environment);
+            LoadedConfig next = ConfigLoader.Load(_flags.ToInput() with { AutoConfig = autoConfig }, environment);
             return next with { Config = next.Config with { Node = next.Config.Node with { Id = config.Node.Id } } };
         }
 
@@ -160,7 +173,14 @@ internal sealed class AgentCommand : ICommand
         }
     }
 
-    private ConfigInput Input() => new(_flags.ToSource(), _flags.ConfigFiles, _flags.Format, _flags.Hcl, _flags.Dev);
+    private string? FindUsageError()
+    {
+        if (_flagSet.Arguments.Length > 0) return $"Unexpected extra arguments: [{string.Join(' ', _flagSet.Arguments)}]";
+        if (_strict.Value && !_validate.Value) return "-strict requires -validate";
+        if (_printConfig.Value && _validate.Value) return "-print-config and -validate are mutually exclusive";
+        if (_format.IsSet && !_printConfig.Value) return "-format requires -print-config";
+        return _format.Value is "pretty" or "json" ? null : "-format must be pretty or json";
+    }
 
     /// <summary>Checks the configuration against the host, prepares the data directory and fills in the node ID.</summary>
     public static AgentConfig Prepare(AgentConfig config)
@@ -173,25 +193,38 @@ internal sealed class AgentCommand : ICommand
     /// <summary>Builds the configuration for a reload, and logs its warnings and the changed keys that need a restart.</summary>
     private static AgentConfig Reread(LoadedConfig running, LoadedConfig next, ILogger logger)
     {
-        LogRemarks(next, logger);
+        StartupWarnings.LogForSources(next, logger);
+        foreach (string warning in SettingOrigins.DescribeOverriddenEdits(running, next)) logger.ConfigWarning(warning);
         AgentConfig config = ConfigReload.Apply(running, next);
         foreach (string key in config.WaitForRestart) logger.KeyWaitsForStart(key);
         return config;
     }
 
-    private static void LogRemarks(LoadedConfig loaded, ILogger logger)
+    private int PrintConfig(LoadedConfig loaded, CommandContext context)
     {
-        foreach (string warning in loaded.Warnings.Concat(EffectNotes.Describe(loaded))) logger.ConfigWarning(warning);
+        StartupWarnings.LogForSources(loaded, new WarningPrinter(context.Error));
+        if (loaded.Config.Node.DevMode) context.Error.WriteLine("dev mode changes the defaults of settings that are not listed");
+        IReadOnlyList<EffectiveSetting> settings = SettingOrigins.Trace(loaded);
+        if (_format.Value == "json") ConfigPrinter.PrintJson(settings, context.Out);
+        else ConfigPrinter.PrintText(settings, context.Out);
+        return ExitCode.Success;
     }
 
     /// <summary>Unlike the <c>validate</c> command, this also rejects unusable TLS files and foreign Raft data.</summary>
     /// <exception cref="ConfigException">The agent could not start.</exception>
-    private static int Validate(AgentConfig config, CommandContext context)
+    private async Task<int> ValidateAsync(LoadedConfig loaded, CommandContext context)
     {
+        AgentConfig config = loaded.Config;
+        var printer = new WarningPrinter(context.Error);
+        StartupWarnings.LogForSources(loaded, printer);
+        StartupWarnings.LogForHost(config, printer);
         StartupChecks.Check(config);
         if (CredentialStore.Check(config) is { } unusable) throw new ConfigException(unusable);
-        string[] errors = [.. StartupChecks.DryRun(config), .. ConfigPreflight.Run(config).Errors];
+        var preflight = ConfigPreflight.Run(config);
+        foreach (string warning in preflight.Warnings) printer.ConfigWarning(warning);
+        string[] errors = [.. StartupChecks.DryRun(config), .. preflight.Errors, .. _strict.Value ? UnusedInput.Describe(config) : []];
         if (errors.Length > 0) throw new ConfigException(ErrorList.Format(errors));
+        await StartupWarnings.LogForComponentsAsync(config, printer);
         context.Out.WriteLine("Configuration is valid!");
         return ExitCode.Success;
     }

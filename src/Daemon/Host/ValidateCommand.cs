@@ -2,6 +2,7 @@ using Consul.Fast.Daemon.Agent;
 using Consul.Fast.Daemon.Cli;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Flags;
+using Consul.Fast.Daemon.Config.Origins;
 using Consul.Fast.Daemon.Config.Sources;
 
 namespace Consul.Fast.Daemon.Host;
@@ -11,11 +12,13 @@ internal sealed class ValidateCommand : FlagCommand
 {
     private readonly Flag<string> _format;
     private readonly Flag<bool> _quiet;
+    private readonly Flag<bool> _strict;
 
     public ValidateCommand()
     {
         _format = Flags.String("config-format", "Parses every file as hcl or as json, whatever its name.");
         _quiet = Flags.Bool("quiet", "Prints only errors.");
+        _strict = Flags.Bool("strict", "Also fails if a file or a key is ignored.");
     }
 
     public override string Name => "validate";
@@ -50,7 +53,7 @@ internal sealed class ValidateCommand : FlagCommand
                 new ConfigInput(new ConfigObject(), arguments, _format.Value, [], Dev: null), environment);
             string[] startupErrors = StartupChecks.DryRun(loaded.Config);
             var preflight = ConfigPreflight.Run(loaded.Config);
-            string[] errors = [.. startupErrors, .. preflight.Errors];
+            string[] errors = [.. startupErrors, .. preflight.Errors, .. _strict.Value ? UnusedInput.Describe(loaded.Config) : []];
             if (errors.Length > 0) return context.Fail($"Config validation failed: {ErrorList.Format(errors)}");
             if (_quiet.Value) return ExitCode.Success;
             string[] warnings = [.. loaded.Warnings, .. preflight.Warnings, .. EffectNotes.Describe(loaded)];

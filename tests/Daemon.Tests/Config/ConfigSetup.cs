@@ -33,10 +33,7 @@ internal sealed class ConfigSetup : INetworkInterfaces
         var agentFlags = new AgentFlags(set);
         Assert.True(set.TryParse(flags, out string error), error);
         var environment = new ConfigEnvironment(Variables, this, () => HostName);
-        return ConfigLoader.Load(
-            new ConfigInput(
-                agentFlags.ToSource(), [.. Files, .. agentFlags.ConfigFiles], agentFlags.Format, agentFlags.Hcl, agentFlags.Dev),
-            environment);
+        return ConfigLoader.Load(agentFlags.ToInput() with { Files = [.. Files, .. agentFlags.ConfigFiles] }, environment);
     }
 
     /// <summary>Loads a minimal valid server configuration plus the given HCL fragments.</summary>

@@ -1,6 +1,5 @@
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Schema;
-using Consul.Fast.Daemon.Config.Sources;
 using static Consul.Fast.Daemon.Tests.Config.ConfigText;
 
 namespace Consul.Fast.Daemon.Tests.Config;
@@ -169,18 +168,6 @@ public sealed class KeyTableTests
         Assert.Contains(loaded, one => Dump(one.Config) != before);
     }
 
-    [Theory]
-    [MemberData(nameof(Paths))]
-    public void Key_can_be_set_by_a_variable(string path)
-    {
-        ConfigKey key = KeyTable.All().First(key => key.Path == path);
-        if (key.Type == KeyType.Block || path.Contains("[]", StringComparison.Ordinal) || path.Contains('<', StringComparison.Ordinal)) return;
-        string value = (Samples.TryGetValue(path, out string? sample) ? sample : GetSamples(key)[0]).Trim('"');
-        string variable = EnvironmentSource.KeyVariable(path);
-        ConfigObject source = new EnvironmentSource(new Dictionary<string, string> { [variable] = value }).Read();
-        Assert.NotEmpty(SourceDecoder.Decode(source, "environment").Pairs);
-    }
-
     /// <summary>Covers both directions: the key is added, and the key is removed.</summary>
     [Theory]
     [Trait("Suite", "Long")]
@@ -218,16 +205,23 @@ public sealed class KeyTableTests
     {
         // A port is valid only as a whole.
         if (path.StartsWith("service.ports[]", StringComparison.Ordinal)) return Load("service.ports", value is null ? null : Samples["service.ports"]);
-        var setup = new ConfigSetup();
-        string json = value is null ? "" : Wrap(path, value);
-        string[] extra = value is null ? [] : [$"-hcl={json}"];
-        bool client = path is "advertise_reconnect_timeout" or "auto_encrypt.tls" or "auto_config.enabled";
-        string[] role = client ? ["-hcl=server = false"] : [];
-        if (path == "auto_config.enabled") role = [.. role, """-hcl=verify_outgoing = true auto_config { intro_token = "t" server_addresses = ["s"] }"""];
-        string[] gateway = path == "service.kind" || path.StartsWith("primary_gateways", StringComparison.Ordinal) ? ["-hcl=primary_datacenter = \"other\""] : [];
-        string[] switches = [.. Switches.Where(pair => !client && path.StartsWith(pair.Key, StringComparison.Ordinal)).Select(static pair => $"-hcl={pair.Value}")];
-        return setup.Load([.. ConfigSetup.ServerFlags, .. role, .. gateway, .. switches, .. extra]);
+        string[] extra = value is null ? [] : [Wrap(path, value)];
+        return ConfigSetup.Server([.. GetPrerequisites(path), .. extra]);
     }
+
+    /// <summary>Returns the HCL fragments with which a server accepts a key.</summary>
+    internal static string[] GetPrerequisites(string path)
+    {
+        bool client = path is "advertise_reconnect_timeout" or "auto_encrypt.tls" or "auto_config.enabled";
+        string[] role = client ? ["server = false"] : [];
+        if (path == "auto_config.enabled") role = [.. role, """verify_outgoing = true auto_config { intro_token = "t" server_addresses = ["s"] }"""];
+        string[] gateway = path == "service.kind" || path.StartsWith("primary_gateways", StringComparison.Ordinal) ? ["primary_datacenter = \"other\""] : [];
+        string[] switches = [.. Switches.Where(pair => !client && path.StartsWith(pair.Key, StringComparison.Ordinal)).Select(static pair => pair.Value)];
+        return [.. role, .. gateway, .. switches];
+    }
+
+    /// <summary>Returns a valid value of a key, as JSON.</summary>
+    internal static string GetSample(ConfigKey key) => Samples.GetValueOrDefault(key.Path) ?? GetSamples(key)[0];
 
     private static string[] GetSamples(ConfigKey key) => key.Type switch
     {

@@ -52,7 +52,7 @@ public sealed class ConfigurationReferencePageTests
         orderby name.Length descending
         select topic).FirstOrDefault();
 
-    private static bool IsLegacy(ConfigKey key) => Describe(key).StartsWith("Legacy name", StringComparison.Ordinal);
+    private static bool IsLegacy(ConfigKey key) => key.LegacyOf is not null;
 
     private static string FormatSection(string title, string text, IEnumerable<ConfigKey> keys) =>
         $"### {title}\n\n{(text.Length == 0 ? "" : text + "\n\n")}" + Table(
@@ -88,7 +88,8 @@ public sealed class ConfigurationReferencePageTests
     };
 
     private static string Describe(ConfigKey key) =>
-        key.Description ?? (key.Replaces is { } older ? $"Newer name of `{string.Join("` and `", older)}`." : "");
+        key.Description ?? (key.Replaces is { } older ? $"Newer name of `{string.Join("` and `", older)}`."
+            : key.LegacyOf is { } current ? $"Legacy name of `{current}`." : "");
 
     private static string FormatDefaults(ConfigKey key)
     {

@@ -23,6 +23,9 @@ internal sealed class ConfigBuilder
 
     public IReadOnlyList<string> Warnings => _reader.Warnings;
 
+    /// <inheritdoc cref="ConfigReader.IgnoredKeys"/>
+    public IReadOnlyList<string> IgnoredKeys => _reader.IgnoredKeys;
+
     /// <summary>Configured keys that have no effect because their feature is not implemented.</summary>
     public IReadOnlyList<string> NotYetEffective => UnimplementedSettings.Find(_merged, _reader.Explicit);
 

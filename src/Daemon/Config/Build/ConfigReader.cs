@@ -21,10 +21,21 @@ internal sealed class ConfigReader(ConfigObject merged, ConfigEnvironment enviro
 
     public List<string> Warnings { get; private init; } = [];
 
+    /// <summary>The supported keys that are ignored because of their value or of another setting.</summary>
+    public List<string> IgnoredKeys { get; private init; } = [];
+
     /// <summary>A view that ignores defaults: an unset key reads as empty, zero or false. It shares the errors and warnings.</summary>
-    public ConfigReader Explicit => new(merged, environment, devMode) { Errors = Errors, Warnings = Warnings, IgnoresDefaults = true };
+    public ConfigReader Explicit =>
+        new(merged, environment, devMode) { Errors = Errors, Warnings = Warnings, IgnoredKeys = IgnoredKeys, IgnoresDefaults = true };
 
     private bool IgnoresDefaults { get; init; }
+
+    /// <summary>Warns that a key is ignored.</summary>
+    public void Ignore(string path, string warning)
+    {
+        Warnings.Add(warning);
+        if (SchemaNode.Root.KeyAt(path).Effect == KeyEffect.Effective) IgnoredKeys.Add(path);
+    }
 
     /// <summary>Returns whether a source sets the key.</summary>
     public bool Has(string path) => Raw(path) is not null;

@@ -22,6 +22,7 @@ internal static class ConfigWarnings
         AddDeprecated(reader);
         AddTolerated(config, reader);
         AddBootstrap(config, warnings);
+        AddJoinAddresses(reader);
         AddNodeName(config.Node.Name, warnings);
         IEnumerable<NodeService> services = config.ServiceDefinitions.Select(ServiceConversion.ToService);
         warnings.AddRange(services.Select(DefinitionRules.FindPortWarning).OfType<string>());
@@ -82,7 +83,21 @@ internal static class ConfigWarnings
         foreach (string recursor in config.Dns.Recursors.Where(static address => !IsHostAndPort(address)))
             warnings.Add($"Invalid recursor address: {GoText.Quote(recursor)} is not a host with an optional port number");
         if (Unsupported.CheckPartition(reader.Text("partition")) is { } error) warnings.Add($"'partition' is ignored: {error}");
-        if (reader.Flag("read_replica") && !config.Server.Enabled) warnings.Add("'read_replica' is ignored: it requires 'server = true'");
+        if (reader.Flag("read_replica") && !config.Server.Enabled)
+            reader.Ignore("read_replica", "'read_replica' is ignored: it requires 'server = true'");
+    }
+
+    /// <summary>The warning omits the entry, which may be a mistyped cloud auto-join entry with credentials.</summary>
+    private static void AddJoinAddresses(ConfigReader reader)
+    {
+        foreach (string key in (ReadOnlySpan<string>)["retry_join", "retry_join_wan", "start_join", "start_join_wan"])
+        {
+            if (reader.Strings(key).Any(IsMalformed))
+                reader.Warnings.Add($"{key} has an entry with white space, a comma or quotes; each entry must be one plain address");
+        }
+
+        static bool IsMalformed(string entry) => !Secrets.HasJoinSettings(entry) && !entry.Contains("{{", StringComparison.Ordinal)
+            && entry.Split('/')[^1].Any(static c => char.IsWhiteSpace(c) || c is ',' or '"' or '\'');
     }
 
     private static bool IsHostAndPort(string address) => IPEndPoint.TryParse(address, out _)

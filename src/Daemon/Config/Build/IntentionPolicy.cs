@@ -16,7 +16,7 @@ internal static class IntentionPolicy
         if (policy.Length == 0) return null;
         bool aclsDeny = reader.Flag("acl.enabled") && reader.Text(reader.Choose("acl.default_policy", "acl_default_policy")) == "deny";
         if (policy == "deny" || !aclsDeny || version.LetsIntentionPolicyAllow) return policy == "allow";
-        reader.Warnings.Add($"{Key} = \"allow\" has no effect: acl.default_policy denies. It takes precedence with api_version 1.21");
+        reader.Ignore(Key, $"{Key} = \"allow\" has no effect: acl.default_policy denies. It takes precedence with api_version 1.21");
         return null;
     }
 }

@@ -57,7 +57,8 @@ internal static class LaterSettings
         {
             if (ReadDuration(reader, key) is null)
             {
-                reader.Warnings.Add(
+                reader.Ignore(
+                    key,
                     $"{key}: {GoText.Quote(reader.Text(key))} is not a duration of at least {GoDuration.Format(least)}, and is ignored");
             }
         }

@@ -72,11 +72,14 @@ internal enum KeyEffect
 /// <param name="DevDefault">Replaces the other defaults in dev mode.</param>
 /// <param name="ServerDefault">Replaces <paramref name="Default"/> on servers.</param>
 /// <param name="ComputedDefault">Describes, in Markdown, a default that is derived from the host or from other keys.</param>
-/// <param name="Description">The key's documentation, in Markdown. A key with <paramref name="Replaces"/> needs none.</param>
+/// <param name="Description">The key's documentation, in Markdown. A newer or legacy name needs none.</param>
+/// <param name="LegacyOf">For a legacy name, the path of the current key.</param>
+/// <param name="IsSecret">Whether the value, or every value in the block, is a credential. Implied for names that end in "token".</param>
+/// <param name="IsWordList">Whether the items are single words, such as addresses, which a variable may separate with spaces.</param>
 internal sealed record ConfigKey(
     string Path, KeyType Type, KeyEffect Effect = KeyEffect.Effective, bool Reloadable = false, string? Like = null, string? Alias = null,
     string[]? Replaces = null, object? Default = null, object? DevDefault = null, object? ServerDefault = null,
-    string? ComputedDefault = null, string? Description = null)
+    string? ComputedDefault = null, string? Description = null, string? LegacyOf = null, bool IsSecret = false, bool IsWordList = false)
 {
     /// <summary>The last segment of the path.</summary>
     public string Name => Segments(Path)[^1];

@@ -5,7 +5,7 @@ internal static partial class KeyTable
 {
     private static readonly ConfigKey[] OwnKeys =
     [
-        new("acl.initial_tokens", KeyType.Block,
+        new("acl.initial_tokens", KeyType.Block, IsSecret: true,
             Description: "Tokens that the leader of the primary datacenter creates, only until ACLs are bootstrapped. Written by `init`."),
         new("acl.initial_tokens.agent", KeyType.StringMap,
             Description: "Maps node names to secret IDs. Each token gets the node identity of its node."),

@@ -5,10 +5,11 @@ internal sealed class SchemaNode
 {
     private readonly Dictionary<string, SchemaNode> _children = new(StringComparer.OrdinalIgnoreCase);
 
-    private SchemaNode(ConfigKey key)
+    private SchemaNode(ConfigKey key, SchemaNode? parent = null)
     {
         Key = key;
         Name = key.Name;
+        IsSecret = key.IsSecret || parent is { IsSecret: true } || Name.EndsWith("token", StringComparison.Ordinal);
     }
 
     /// <summary>The root of the configuration schema.</summary>
@@ -17,6 +18,12 @@ internal sealed class SchemaNode
     public ConfigKey Key { get; }
 
     public string Name { get; }
+
+    /// <summary>Whether the key's values are credentials.</summary>
+    public bool IsSecret { get; }
+
+    /// <summary>The direct child keys, by their names and their aliases.</summary>
+    public IReadOnlyDictionary<string, SchemaNode> ChildrenByName => _children;
 
     /// <summary>The direct child keys, excluding aliases.</summary>
     public IEnumerable<SchemaNode> Children =>
@@ -45,9 +52,9 @@ internal sealed class SchemaNode
         IReadOnlyList<ConfigKey> keys = KeyTable.All();
         foreach (ConfigKey key in keys)
         {
-            var node = new SchemaNode(key);
-            byPath.Add(key.Path, node);
             SchemaNode parent = byPath[ParentPath(key.Path)];
+            var node = new SchemaNode(key, parent);
+            byPath.Add(key.Path, node);
             parent._children.Add(node.Name, node);
             if (key.Alias is not null) parent._children.Add(key.Alias, node);
         }

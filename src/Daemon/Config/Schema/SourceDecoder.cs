@@ -19,7 +19,11 @@ internal sealed class SourceDecoder
 
     /// <param name="source">The name of the source in error messages.</param>
     /// <exception cref="ConfigException">A key is unknown or a value has the wrong type.</exception>
-    public static ConfigObject Decode(ConfigObject raw, string source)
+    public static ConfigObject Decode(ConfigObject raw, string source) => Normalize(DecodeKeys(raw, source));
+
+    /// <summary>The first step of <see cref="Decode"/>, which leaves every value at its path.</summary>
+    /// <inheritdoc cref="Decode" path="/exception"/>
+    public static ConfigObject DecodeKeys(ConfigObject raw, string source)
     {
         var decoder = new SourceDecoder();
         ConfigObject result = decoder.DecodeBlock(raw, SchemaNode.Root, "");
@@ -32,11 +36,18 @@ internal sealed class SourceDecoder
                 $"failed to parse {source}: {ErrorList.Format(decoder._unknown)}");
         }
 
-        TlsBlocks.Check(result);
-        NewerNames.Translate(result);
-        Singular(result, "service", "services");
-        Singular(result, "check", "checks");
         return result;
+    }
+
+    /// <summary>The second step of <see cref="Decode"/>, which moves the values of newer and singular names within a source.</summary>
+    /// <exception cref="ConfigException">The TLS settings conflict.</exception>
+    public static ConfigObject Normalize(ConfigObject source)
+    {
+        TlsBlocks.Check(source);
+        NewerNames.Translate(source);
+        Singular(source, "service", "services");
+        Singular(source, "check", "checks");
+        return source;
     }
 
     /// <summary>Appends a singular block, such as <c>service</c>, to the corresponding plural list.</summary>

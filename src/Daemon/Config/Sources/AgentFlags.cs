@@ -12,6 +12,7 @@ internal sealed class AgentFlags
     private readonly Flag<object?> _dev;
     private readonly Flag<string> _format;
     private readonly Flag<List<string>> _hcl;
+    private readonly Flag<List<string>> _set;
 
     /// <summary>Adds the flags to <paramref name="flags"/>, which then parses the command line.</summary>
     public AgentFlags(FlagSet flags)
@@ -33,20 +34,22 @@ internal sealed class AgentFlags
             "Runs a single server for experiments, whose state is lost when it exits. A reload drops the services and checks that were "
             + "registered through the agent's API.", KeyType.Bool));
         _hcl = flags.Strings("hcl", "Settings in HCL, as they would appear in a file. Repeat it for several.");
+        _set = flags.Strings("set", "Sets any configuration key, as `key=value`, such as acl.enabled=true. Repeat it for several.");
     }
 
     public IReadOnlyList<string> ConfigFiles => [.. _configFiles.Value.Where(static path => path.Length > 0)];
 
-    public IReadOnlyList<string> Hcl => _hcl.Value;
-
-    /// <summary>Null when not given.</summary>
-    public string? Format => _format.IsSet ? _format.Value : null;
-
     /// <summary>Null when not given.</summary>
     public bool? Dev => _dev.Value as bool?;
 
+    /// <exception cref="ConfigException">A <c>-set</c> flag is invalid.</exception>
+    public ConfigInput ToInput() => new(ToSource(), ConfigFiles, _format.IsSet ? _format.Value : null, _hcl.Value, Dev)
+    {
+        Assignments = [.. _set.Value.Select(SettingAssignment.ParseFlag).OfType<SettingAssignment>()],
+    };
+
     /// <summary>Returns the flag values as a configuration source.</summary>
-    public ConfigObject ToSource()
+    private ConfigObject ToSource()
     {
         var source = new ConfigObject();
         foreach ((SchemaNode[] path, Flag<object?> flag) in _keys)

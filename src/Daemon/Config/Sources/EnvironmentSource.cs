@@ -1,22 +1,17 @@
-using System.Globalization;
-using System.Text;
 using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Daemon.Config.Schema;
-using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Platform;
+using Consul.Fast.Net.Text;
 
 namespace Consul.Fast.Daemon.Config.Sources;
 
 /// <summary>
-/// Reads configuration from environment variables: <c>CONSUL_FAST_</c> followed by a flag name, or by a key path with <c>__</c> between its
-/// segments. A variable named after a flag overrides one named after a key.
+/// Reads configuration from the environment variables that start with <c>CONSUL_FAST_</c>. <see cref="VariableNames"/> defines their names,
+/// and <see cref="SettingText"/> their values. An empty variable counts as unset. An instance serves one load.
 /// </summary>
-/// <remarks>
-/// Lists are comma-separated. Lists, maps and blocks may be given as JSON. String maps may also be given as <c>key:value,key:value</c>, or
-/// with one variable per entry: the map's variable, <c>__</c>, and the verbatim entry name. An empty variable counts as unset.
-/// </remarks>
-internal sealed class EnvironmentSource(IReadOnlyDictionary<string, string> variables)
+/// <param name="warnings">Receives the warnings of <see cref="Read"/>.</param>
+internal sealed class EnvironmentSource(IReadOnlyDictionary<string, string> variables, List<string>? warnings = null)
 {
     public const string Prefix = "CONSUL_FAST_";
 
@@ -26,145 +21,174 @@ internal sealed class EnvironmentSource(IReadOnlyDictionary<string, string> vari
     /// <summary>Set to <c>helm</c> by the entry point of the image for HashiCorp's Helm chart; not a configuration key.</summary>
     public const string Image = Prefix + "IMAGE";
 
-    /// <summary>The recognized variable names.</summary>
-    private readonly HashSet<string> _known = new(
-        new[] { "config-file", "config-dir", "config-format", "hcl", "dev" }.Select(Variable)
-            .Append(ServiceAccountFolder).Append(Image).Append(CurrentPlatform.Variable),
-        StringComparer.Ordinal);
+    /// <summary>The variables for the flags that select sources instead of setting a key.</summary>
+    private static readonly string[] s_selectors = Array.ConvertAll(["config-file", "config-dir", "config-format", "hcl", "dev"], Variable);
+
+    private static readonly string[] s_otherVariables = [ServiceAccountFolder, Image, CurrentPlatform.Variable];
+
+    /// <summary>The first words of the variables of this project's tests and benchmarks, which their agents inherit.</summary>
+    private static readonly string[] s_testWords = ["BINARY", "CHAOS", "COMPARE", "FAULT", "GUIDES", "PEER", "REQUIRE", "TEST"];
+
+    /// <summary>The variables that <see cref="Read"/> has ignored, although they were probably meant for the agent.</summary>
+    public List<string> Ignored { get; } = [];
+
+    /// <summary>The variables in which <see cref="Read"/> has found a secret.</summary>
+    public List<string> WithSecrets { get; } = [];
+
+    /// <summary>The files that have supplied a value so far.</summary>
+    public List<string> ValueFiles { get; } = [];
 
     public bool IsHelmImage => Find(Image) == "helm";
 
-    /// <summary>Returns the files and directories named by variables, in load order.</summary>
-    public IReadOnlyList<string> ConfigFiles() => [.. GetFiles(Variable("config-file")), .. GetFiles(Variable("config-dir"))];
+    /// <summary>Returns the variable name for a flag.</summary>
+    public static string Variable(string flag) => Prefix + VariableNames.Format(flag);
 
-    public string? Format() => Find(Variable("config-format"));
+    /// <summary>Returns the variable name for a key.</summary>
+    public static string KeyVariable(string path) => Prefix + VariableNames.FormatPath(path);
+
+    /// <summary>Names a variable as the origin of a setting.</summary>
+    public static string Describe(string variable) => $"environment variable {variable}";
+
+    /// <summary>Returns the files and directories named by variables, in load order.</summary>
+    public IReadOnlyList<string> ConfigFiles() =>
+        SettingText.SplitList($"{ReadSelector("config-file")?.Text},{ReadSelector("config-dir")?.Text}");
+
+    public string? Format() => ReadSelector("config-format")?.Text;
 
     /// <summary>Returns the HCL fragment, or null.</summary>
-    public string? Hcl() => Find(Variable("hcl"));
+    public ConfigLayer? Hcl()
+    {
+        if (ReadSelector("hcl") is not var (name, text, isFile)) return null;
+        // A heredoc ends with a line ending, which the value has lost.
+        ConfigObject values = FileSource.ParseFragment(text + "\n", "environment.hcl");
+        return new(ConfigLayerKind.Variables, Describe(name), values) { Variable = isFile ? null : name };
+    }
 
     /// <exception cref="ConfigException">The variable is set and not a boolean.</exception>
     public bool? Dev()
     {
-        string name = Variable("dev");
-        return Find(name) is { } text ? (bool)Parse(name, text, KeyType.Bool)! : null;
+        if (ReadSelector("dev") is not var (name, text, isFile)) return null;
+        return FlagParsers.TryParseBool(text, out bool flag)
+            ? flag : throw new ConfigException($"failed to parse {Describe(name)}: {SettingText.DescribeInvalid(text, isFile)}");
     }
 
-    /// <summary>Returns all keys set by variables, not yet decoded.</summary>
-    /// <exception cref="ConfigException">A value is invalid for its key.</exception>
-    public ConfigObject Read()
+    /// <summary>Returns all keys set by variables.</summary>
+    /// <exception cref="ConfigException">A value is invalid for its key, or its file is unusable.</exception>
+    public ConfigLayer Read()
     {
-        var source = new ConfigObject();
-        foreach (ConfigKey key in KeyTable.All())
+        List<SettingAssignment> assignments = variables.Count == 0 ? [] : ReadAssignments();
+        return new(ConfigLayerKind.Variables, "environment", SettingAssignment.Combine(assignments, accumulates: false))
         {
-            if (HasDedicatedPath(key)) Set(source, KeyVariable(key.Path), key.Path);
-        }
-
-        foreach (AgentFlag flag in FlagTable.All) Set(source, Variable(flag.Name), flag.Path);
-        SetMapEntries(source);
-        return source;
+            Assignments = assignments,
+        };
     }
 
-    /// <summary>Returns the variables that have not matched any key or flag so far.</summary>
-    private IEnumerable<string> Unknown() => variables.Keys
-        .Where(name => name.StartsWith(Prefix, StringComparison.Ordinal) && !_known.Contains(name)).Order(StringComparer.Ordinal);
-
-    /// <summary>Returns a warning for each unrecognized variable, with a suggested name. Call after <see cref="Read"/>.</summary>
-    public IEnumerable<string> Remarks() => Unknown().Where(name => !ServiceLinks.Matches(name, variables[name])).Select(name =>
+    private List<SettingAssignment> ReadAssignments()
     {
-        IEnumerable<string> known = _known.Order(StringComparer.Ordinal).Select(static known => known[Prefix.Length..]);
-        string? near = SpellingSuggestion.To(name[Prefix.Length..], known);
-        return $"environment variable {name}: invalid config key{(near is null ? "" : $" (did you mean {Prefix}{near}?)")}";
-    });
-
-    /// <summary>Returns the variable name for a flag.</summary>
-    public static string Variable(string flag) => Prefix + Name(flag);
-
-    /// <summary>Returns the variable name for a key.</summary>
-    public static string KeyVariable(string path) => Prefix + string.Join("__", ConfigKey.Segments(path).Select(Name));
-
-    private static string Name(string text) => text.ToUpperInvariant().Replace('-', '_').Replace('.', '_');
-
-    private void Set(ConfigObject source, string variable, string path)
-    {
-        _known.Add(variable);
-        if (Find(variable) is not { } text) return;
-        // A block precedes its keys in the table, so variables for individual keys override the variable for the whole block.
-        SchemaNode[] nodes = SchemaNode.Root.PathTo(path);
-        source.SetAt(nodes, Parse(variable, text, nodes[^1].Key.Type));
-    }
-
-    /// <summary>
-    /// Sets map entries from individual variables. Entry names are arbitrary, so the suffix after the map's variable is used verbatim.
-    /// </summary>
-    private void SetMapEntries(ConfigObject source)
-    {
-        foreach (ConfigKey key in KeyTable.All())
+        List<SettingAssignment> assignments = [];
+        // A block comes before its keys, so variables for individual keys override the variable for the whole block.
+        foreach (IGrouping<string, Setting> sameKey in FindSettings()
+            .OrderBy(static each => (each.Meaning.Path.Segments.Length, !each.Meaning.IsFile, (int)each.Meaning.Spelling))
+            .GroupBy(static each => each.Meaning.Path.ToString()))
         {
-            if (key.Type != KeyType.StringMap || !HasDedicatedPath(key)) continue;
-            string start = KeyVariable(key.Path) + "__";
-            foreach (string name in Unknown().ToArray())
+            string winner = sameKey.Last().Name;
+            foreach (Setting setting in sameKey)
             {
-                if (name.Length == start.Length || !name.StartsWith(start, StringComparison.Ordinal)) continue;
-                _known.Add(name);
-                if (Find(name) is { } entry) source.MapAt(SchemaNode.Root.PathTo(key.Path))[name[start.Length..]] = entry;
+                if (Find(setting.Name) != Find(winner)) Ignore(setting.Name, $"ignored, because {winner} is set");
+                if (setting.Name != winner && setting.Meaning.IsFile) continue;
+                SettingAssignment assignment = Parse(setting);
+                if (!setting.Meaning.IsFile && SettingSecrets.AreIn(assignment.Values)) WithSecrets.Add(setting.Name);
+                if (setting.Name == winner) assignments.Add(assignment);
             }
         }
+
+        return assignments;
     }
 
-    /// <summary>Returns false for keys nested in a list item or map entry.</summary>
-    private static bool HasDedicatedPath(ConfigKey key) =>
-        !key.Path.Contains("[]", StringComparison.Ordinal) && !key.Path.Contains('<', StringComparison.Ordinal);
+    private List<Setting> FindSettings()
+    {
+        List<Setting> settings = [], links = [];
+        foreach (string name in variables.Keys.Where(static name => name.StartsWith(Prefix, StringComparison.Ordinal))
+            .Except(s_selectors).Except(s_otherVariables).Order(StringComparer.Ordinal))
+        {
+            if (Find(name) is not { } text) continue;
+            bool mayBeLink = ServiceLinks.Matches(name, text);
+            if (Array.Find(s_selectors, selector => name == selector + VariableNames.FileSuffix) is { } selector)
+            {
+                if (Find(selector) is not null) Ignore(name, $"ignored, because {selector} is set");
+            }
+            else if (VariableNames.Resolve(name[Prefix.Length..]) is { } meaning)
+                (mayBeLink && meaning.Spelling == VariableSpelling.Short ? links : settings).Add(new(name, meaning));
+            else if (!mayBeLink) IgnoreUnknown(name);
+        }
+
+        // If variables define a service, the operator has probably set such a name too.
+        foreach ((string name, VariableMeaning meaning) in links.Where(link => Sets("service.name") && !Sets(link.Meaning.Path.ToString())))
+        {
+            string key = string.Join("__", meaning.Path.Segments.Select(VariableNames.Format));
+            Ignore(name, $"ignored, because Kubernetes sets such variables (use {Prefix}{key})");
+        }
+
+        return settings;
+
+        bool Sets(string path) => settings.Exists(setting => setting.Meaning.Path.ToString() == path);
+    }
+
+    private SettingAssignment Parse(Setting setting)
+    {
+        (string name, (SettingPath path, _, bool isFile)) = setting;
+        string text = isFile ? ReadFile(name) : Find(name)!;
+        // Releases before 0.3.0 used the value verbatim, and an agent must not lose the data that they stored.
+        if (!isFile && path.Segments is ["data_dir"] && text != variables[name] && Directory.Exists(variables[name]))
+        {
+            text = variables[name];
+            warnings?.Add($"{Describe(name)}: quotes and line endings are retained, because the directory {GoText.Quote(text)} exists");
+        }
+
+        return SettingAssignment.Parse(Describe(name), path, text, isFile);
+    }
+
+    /// <summary>Unlike an unknown key, this is no error: the environment is shared, and must not keep the agent from starting.</summary>
+    private void IgnoreUnknown(string name)
+    {
+        string? near = VariableNames.Suggest(
+            name[Prefix.Length..], s_selectors.Concat(s_otherVariables).Select(static known => known[Prefix.Length..]));
+        Ignore(name, $"invalid config key{(near is null ? "" : $" (did you mean {Prefix}{near}?)")}");
+    }
+
+    private void Ignore(string name, string reason)
+    {
+        warnings?.Add($"{Describe(name)}: {reason}");
+        if (!s_testWords.Contains(name[Prefix.Length..].Split('_')[0])) Ignored.Add(name);
+    }
+
+    private (string Name, string Text, bool IsFile)? ReadSelector(string flag)
+    {
+        string name = Variable(flag), fileName = name + VariableNames.FileSuffix;
+        if (Find(name) is { } text) return (name, text, false);
+        return Find(fileName) is null ? null : (fileName, ReadFile(fileName), true);
+    }
+
+    /// <summary>Errors omit the path, because the variable may hold the secret itself by mistake.</summary>
+    private string ReadFile(string variable)
+    {
+        string path = Find(variable)!, reason = "the file is empty";
+        ValueFiles.Add(path);
+        try
+        {
+            if (TextFile.Read(path).Trim() is { Length: > 0 } text) return text;
+        }
+        catch (Exception ex) when (GoErrors.IsFileError(ex))
+        {
+            reason = GoErrors.Reason(ex, path);
+        }
+
+        throw new ConfigException($"failed to read the file named by {Describe(variable)}: {reason}");
+    }
 
     private string? Find(string variable) =>
-        variables.GetValueOrDefault(variable) is { Length: > 0 } text && !ServiceLinks.IsAddress(variable, text) ? text : null;
+        SettingText.Unwrap(variables.GetValueOrDefault(variable, "")) is { Length: > 0 } text && !ServiceLinks.IsAddress(variable, text)
+            ? text : null;
 
-    private static object? Parse(string variable, string text, KeyType type)
-    {
-        switch (type)
-        {
-            case KeyType.String or KeyType.Duration: return text;
-            case KeyType.Bool when FlagParsers.TryParseBool(text, out bool flag): return flag;
-            case KeyType.Int or KeyType.UInt when long.TryParse(
-                text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long number):
-                return number;
-            case KeyType.Float when double.TryParse(
-                text, NumberStyles.Float, CultureInfo.InvariantCulture, out double number):
-                return number;
-            case KeyType.Bool or KeyType.Int or KeyType.UInt or KeyType.Float:
-                throw new ConfigException($"failed to parse environment variable {variable}: invalid value \"{text}\"");
-        }
-
-        string trimmed = text.TrimStart();
-        if (trimmed.StartsWith('[') || trimmed.StartsWith('{')) return ParseJson(variable, text);
-        if (type == KeyType.StringList) return new List<object?>(GetList(text));
-        if (type != KeyType.StringMap)
-        {
-            throw new ConfigException($"failed to parse environment variable {variable}: a JSON object or array is expected");
-        }
-
-        var map = new ConfigObject();
-        foreach (string pair in GetList(text))
-        {
-            int colon = pair.IndexOf(':', StringComparison.Ordinal);
-            map[colon < 0 ? pair : pair[..colon]] = colon < 0 ? "" : pair[(colon + 1)..];
-        }
-
-        return map;
-    }
-
-    private static object? ParseJson(string variable, string text)
-    {
-        // Validate the value before wrapping it, so that error positions refer to the variable's text.
-        byte[] value = Encoding.UTF8.GetBytes(text);
-        var scanner = new JsonScanner(value);
-        string error = scanner.ScanWhole() is { } problem ? JsonSyntaxError.Describe(value, scanner, problem) : "";
-        byte[] wrapped = Encoding.UTF8.GetBytes($$"""{"value":{{text}}}""");
-        if (error.Length == 0 && JsonText.TryParse(wrapped, finalCommas: false, out ConfigObject root, out error)) return root["value"];
-        throw new ConfigException($"failed to parse environment variable {variable}: {error}");
-    }
-
-    private string[] GetFiles(string variable) => GetList(Find(variable) ?? "");
-
-    private static string[] GetList(string text) =>
-        text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+    private sealed record Setting(string Name, VariableMeaning Meaning);
 }

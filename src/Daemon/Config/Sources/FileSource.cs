@@ -19,14 +19,15 @@ internal static class FileSource
     /// <param name="format"><c>json</c>, <c>hcl</c>, or empty to detect the format from each file's extension.</param>
     /// <param name="skip">Called with each file whose format is unknown.</param>
     /// <exception cref="ConfigException">A file cannot be read or is not a valid configuration.</exception>
-    public static IEnumerable<ConfigObject> Read(IEnumerable<string> paths, string format, Action<string> skip)
+    public static IEnumerable<ConfigLayer> Read(IEnumerable<string> paths, string format, Action<string> skip)
     {
         if (format is not ("" or "json" or "hcl")) throw new ConfigException("config: -config-format must be either 'hcl' or 'json'");
         foreach (string path in paths)
         {
             foreach (string file in GetFiles(path))
             {
-                if (Parse(file, named: file == path, format, skip) is { } source) yield return source;
+                if (Parse(file, named: file == path, format, skip) is { } source)
+                    yield return new(ConfigLayerKind.File, $"file {file}", source);
             }
         }
     }
@@ -41,6 +42,9 @@ internal static class FileSource
             && TryRead(text.Span, json, out raw, out error);
         return valid ? SourceDecoder.Decode(raw!, source) : throw new ConfigException($"failed to parse {source}: {error}");
     }
+
+    /// <summary>Parses and decodes the HCL or JSON of a flag or a variable.</summary>
+    public static ConfigObject ParseFragment(string text, string source) => Parse(Encoding.UTF8.GetBytes(text), json: false, source);
 
     /// <summary>Parses JSON or HCL without validating the keys.</summary>
     public static bool TryParseRaw(ReadOnlyMemory<byte> saved, [NotNullWhen(true)] out ConfigObject? raw, out string error)

@@ -6,10 +6,33 @@ namespace Consul.Fast.Daemon.Config.Sources;
 internal static class SourceMerger
 {
     /// <summary>
-    /// Merges <paramref name="source"/> into <paramref name="target"/>: scalars replace, lists append, maps overlay, and blocks recurse.
+    /// Merges the layers in order: scalars replace, lists append, maps overlay, and blocks recurse.
     /// Empty strings and lists are ignored, because they are what a template renders for an unset variable.
     /// </summary>
-    public static void Merge(ConfigObject target, ConfigObject source) => Merge(target, source, SchemaNode.Root);
+    public static ConfigObject Merge(List<ConfigLayer> layers)
+    {
+        var merged = new ConfigObject();
+        foreach (ConfigLayer layer in layers) Merge(merged, layer.Values, SchemaNode.Root);
+        foreach ((string name, _) in merged.Pairs.ToArray())
+        {
+            if (SchemaNode.Root.Find(name)!.Key.LegacyOf is not { } current) continue;
+            SchemaNode[] path = SchemaNode.Root.PathTo(current);
+            if (LegacyNameWins(layers, name, path)) merged.SetAt(path, null);
+        }
+
+        return merged;
+    }
+
+    /// <summary>
+    /// In Consul, a current name takes precedence over its legacy name in any source. That rule holds within a source, and among the
+    /// sources that Consul has. Otherwise, the later source wins.
+    /// </summary>
+    private static bool LegacyNameWins(List<ConfigLayer> layers, string legacy, SchemaNode[] current)
+    {
+        int last = layers.FindLastIndex(layer => layer.Values.At(current) is not (null or ""));
+        return last >= 0 && layers.Skip(last + 1)
+            .Any(layer => layer.Values[legacy] is not (null or "") && !(layer.ExistsInConsul && layers[last].ExistsInConsul));
+    }
 
     private static void Merge(ConfigObject target, ConfigObject source, SchemaNode node)
     {

@@ -1,0 +1,28 @@
+namespace Consul.Fast.Daemon.Config.Sources;
+
+internal enum ConfigLayerKind
+{
+    /// <summary>The settings from <c>auto_config</c>.</summary>
+    Servers,
+    File,
+    Variables,
+
+    /// <summary>The flags of the flag table.</summary>
+    Flags,
+    SetFlags,
+    HclFlag,
+}
+
+/// <summary>A decoded source, and where it came from.</summary>
+/// <param name="Origin">Names the source for the operator.</param>
+internal sealed record ConfigLayer(ConfigLayerKind Kind, string Origin, ConfigObject Values)
+{
+    /// <summary>The variables or <c>-set</c> flags that the source consists of.</summary>
+    public IReadOnlyList<SettingAssignment> Assignments { get; init; } = [];
+
+    /// <summary>The environment variable whose value is the whole source, if any.</summary>
+    public string? Variable { get; init; }
+
+    /// <summary>Whether Consul has this kind of source too, so that its rules for legacy names apply.</summary>
+    public bool ExistsInConsul => Kind is not (ConfigLayerKind.Variables or ConfigLayerKind.SetFlags);
+}
