@@ -26,6 +26,12 @@ internal sealed class AgentDiagnosis(DoctorClient client, Diagnosis diagnosis, R
             diagnosis.AddWarning(Areas.Settings, message, remedies.FormatLocal("validate /etc/consul.d"));
         }
 
+        foreach (string source in agent.IgnoredSources)
+        {
+            string message = $"{agent.Node} ignores the {source}; rename or remove it, and validate with the agent's flags and variables";
+            diagnosis.AddWarning(Areas.Settings, message, remedies.FormatLocal("agent -validate -strict"));
+        }
+
         foreach (string key in agent.SettingsAwaitingRestart.Where(key => !IsSuperseded(key, agent))) ReportChange(key, agent.Node);
         foreach ((string name, string reason) in agent.Rejections)
             diagnosis.AddCritical(Areas.Services, $"{agent.Node} cannot sync {name} to the catalog: {reason}", FindRemedy(name, reason));

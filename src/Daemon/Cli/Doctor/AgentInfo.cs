@@ -30,6 +30,9 @@ internal sealed class AgentInfo(JsonElement root)
 
     public string[] IgnoredSettings { get; } = GetSettings(root, "without_effect");
 
+    /// <summary>The environment variables and files that the agent ignores.</summary>
+    public string[] IgnoredSources { get; } = GetSettings(root, "ignored_sources");
+
     public string[] SettingsAwaitingRestart { get; } = GetSettings(root, "wait_for_restart");
 
     /// <summary>Why the last reload was rejected; empty if it succeeded.</summary>
