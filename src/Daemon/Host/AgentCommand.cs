@@ -224,7 +224,7 @@ internal sealed class AgentCommand : ICommand
         foreach (string warning in preflight.Warnings) printer.ConfigWarning(warning);
         string[] errors = [.. StartupChecks.DryRun(config), .. preflight.Errors, .. _strict.Value ? UnusedInput.Describe(config) : []];
         if (errors.Length > 0) throw new ConfigException(ErrorList.Format(errors));
-        await StartupWarnings.LogForComponentsAsync(config, printer);
+        await StartupWarnings.LogForComponentsAsync(config, TimeProvider.System, printer);
         context.Out.WriteLine("Configuration is valid!");
         return ExitCode.Success;
     }

@@ -29,7 +29,7 @@ internal static class StartupWarnings
     }
 
     /// <summary>Logs what the agent's components would log as they start with a valid configuration.</summary>
-    public static async Task LogForComponentsAsync(AgentConfig config, ILogger logger)
+    public static async Task LogForComponentsAsync(AgentConfig config, TimeProvider time, ILogger logger)
     {
         foreach (ServiceDefinition service in config.ServiceDefinitions) LogForService(service, service.Name, config, logger);
         foreach (CheckType check in config.CheckDefinitions) LogForCheck(check, check.Name, config, logger);
@@ -37,7 +37,7 @@ internal static class StartupWarnings
         var tls = AgentTls.Load(config, logger);
         // With automatic renewal, the configured certificate is only the first one, and may have expired.
         if (config.AutoRenew is not null) return;
-        using var certificates = new CertificateWatch(tls, NoMetrics.Instance, TimeProvider.System, logger, static () => { });
+        using var certificates = new CertificateWatch(tls, NoMetrics.Instance, time, logger, static () => { });
         await certificates.StartAsync();
     }
 

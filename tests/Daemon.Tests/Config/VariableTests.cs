@@ -21,7 +21,7 @@ public sealed class VariableTests : IDisposable
     public void Several_assignments_define_one_service(params string[] inputs)
     {
         ServiceDefinition service = Assert.Single(Load(inputs).Config.ServiceDefinitions);
-        CheckType check = Assert.Single(service.Checks!);
+        CheckType check = Assert.Single(service.Checks!)!;
         Assert.Equal(("web", "a:1", 1_000_000_000), (service.Name, check.Tcp, check.IntervalNs));
     }
 
