@@ -20,7 +20,7 @@ internal sealed class CommandDispatcher
     {
         try
         {
-            return await DispatchAsync(args, context);
+            return await DispatchAsync(ProgramName.SkipInImage(args, context.Environment), context);
         }
         catch (Exception ex)
         {

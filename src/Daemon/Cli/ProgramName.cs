@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Consul.Fast.Daemon.Config.Sources;
 
 namespace Consul.Fast.Daemon.Cli;
 
@@ -13,6 +14,11 @@ internal static partial class ProgramName
     public static string GetCurrent() =>
         Path.GetFileName(Environment.GetCommandLineArgs().FirstOrDefault()) == Consul || Path.GetFileName(Environment.ProcessPath) == Consul
             ? Consul : Default;
+
+    /// <summary>Removes the binary's name from the start of a container's command, where HashiCorp's image accepts it.</summary>
+    public static string[] SkipInImage(string[] args, Func<string, string?> environment) =>
+        Path.GetFileName(args.FirstOrDefault()) is Consul or Default && environment(EnvironmentSource.Image) is { Length: > 0 }
+            ? args[1..] : args;
 
     /// <summary>Replaces the binary's name in the commands of a help text. Paths and the systemd unit name are not changed.</summary>
     public static string Substitute(string help, string name) => name == Default ? help : CommandWord().Replace(help, name);

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Consul.Fast.Daemon.Config.Templates;
+using Consul.Fast.Daemon.Files;
 
 namespace Consul.Fast.Daemon.Config;
 
@@ -12,6 +13,9 @@ internal sealed record ConfigEnvironment(
 
     /// <summary>The value of <c>CONSUL_INTRO_TOKEN</c>, which overrides <c>auto_config.intro_token</c>; empty if unset.</summary>
     public string IntroToken { get; init; } = "";
+
+    /// <summary>Returns whether a path outlives the container. Used only in an image.</summary>
+    public Predicate<string> IsOnVolume { get; init; } = ContainerVolumes.Contain;
 
     /// <summary>The live network interfaces, uncached even in a <see cref="Snapshot"/>. Used for templates in reloadable keys.</summary>
     public INetworkInterfaces CurrentInterfaces { get; } = Interfaces;

@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Config.Build;
+using Consul.Fast.Daemon.Config.Image;
 using Consul.Fast.Daemon.Config.Origins;
 using Consul.Fast.Daemon.Config.Schema;
 using Consul.Fast.Daemon.Config.Sources;
@@ -73,12 +74,17 @@ internal static class ConfigLoader
 
         string[] paths = [.. variables.ConfigFiles(), .. input.Files];
         List<string> skipped = [];
-        ConfigLayer[] files = [.. FileSource.Read(paths, format, Skip)];
+        var image = new ImageVariables(environment.Variables);
+        warnings.AddRange(image.Warnings);
+        ConfigLayer[] files =
+            [.. image.IsImage ? new ImageFiles(image, warnings).Read(paths, format, Skip) : FileSource.Read(paths, format, Skip)];
         List<ConfigLayer> layers = Arrange(input, files, variableValues, variables.Hcl());
+        bool hasDataDir = layers.Exists(static layer => layer.Sets("data_dir"));
+        if (paths.Length > 0 && files.Length == 0 && !hasDataDir && !devMode && !input.DefinitionsOnly)
+            warnings.Add($"{string.Join(", ", paths)} has no configuration file. To create one for each host, run: consul-fast init -h");
+        if (image.IsImage) new ImageSettings(image, environment, warnings).AppendTo(layers, devMode);
         ConfigObject merged = SourceMerger.Merge(layers);
         AclBuilder.AddImpliedKeys(merged);
-        if (paths.Length > 0 && files.Length == 0 && merged["data_dir"] is null && !devMode && !input.DefinitionsOnly)
-            warnings.Add($"{string.Join(", ", paths)} has no configuration file. To create one for each host, run: consul-fast init -h");
 
         var builder = new ConfigBuilder(merged, devMode, environment);
         AgentConfig config = builder.Build(input.DefinitionsOnly);
@@ -96,7 +102,7 @@ internal static class ConfigLoader
             WithoutEffect = [.. notYet, .. enterprise, .. builder.IgnoredKeys, .. UnusedInput.FindKeys(merged, layers)],
             IgnoredSources =
             [
-                .. variables.Ignored.Select(EnvironmentSource.Describe),
+                .. variables.Ignored.Concat(image.Ignored).Select(EnvironmentSource.Describe),
                 .. UnusedInput.FindFiles(skipped, merged, variables.ValueFiles).Select(static file => $"file {file}"),
             ],
         };

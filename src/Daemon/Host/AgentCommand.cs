@@ -6,6 +6,7 @@ using Consul.Fast.Daemon.AutoJoin;
 using Consul.Fast.Daemon.Cli;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Flags;
+using Consul.Fast.Daemon.Config.Image;
 using Consul.Fast.Daemon.Config.Origins;
 using Consul.Fast.Daemon.Config.Sources;
 using Consul.Fast.Daemon.Telemetry;
@@ -69,7 +70,7 @@ internal sealed class AgentCommand : ICommand
             return Reject(context, $"error parsing flags: {error}{_flagSet.Hint}");
         }
 
-        ConfigEnvironment environment = ConfigEnvironment.ForHost(context.GetVariables(EnvironmentSource.Prefix));
+        ConfigEnvironment environment = ConfigEnvironment.ForHost(context.GetVariables(ImageVariables.Prefix));
         try
         {
             // First, so that the secret in "-set encrypt KEY" is not printed as an extra argument.
@@ -127,7 +128,7 @@ internal sealed class AgentCommand : ICommand
             var process = new AgentProcessContext(
                 running.Config, logging, metrics, () => Reread(running, Load(servers?.Source), logger), TimeProvider.System)
             {
-                ConfigFiles = [.. new EnvironmentSource(environment.Variables).ConfigFiles(), .. _flags.ConfigFiles],
+                ConfigFiles = GetWatchedPaths(environment.Variables),
                 ReadRestartConfig = () => Load(servers?.Source).Config,
                 AutoConfig = servers,
                 StopExitCode = stopExitCode,
@@ -172,6 +173,9 @@ internal sealed class AgentCommand : ICommand
             return ExitCode.Error;
         }
     }
+
+    private string[] GetWatchedPaths(IReadOnlyDictionary<string, string> variables) =>
+        [.. new ImageVariables(variables).WatchedPaths, .. new EnvironmentSource(variables).ConfigFiles(), .. _flags.ConfigFiles];
 
     private string? FindUsageError()
     {

@@ -19,6 +19,8 @@ internal sealed class ConfigSetup : INetworkInterfaces
 
     public string HostName { get; set; } = "host";
 
+    public Predicate<string> IsOnVolume { get; set; } = static _ => true;
+
     public List<string> Files { get; } = [];
 
     public static InterfaceAddress Address(string name, string address, int prefix, bool isDefault = false) =>
@@ -32,7 +34,7 @@ internal sealed class ConfigSetup : INetworkInterfaces
         var set = new FlagSet();
         var agentFlags = new AgentFlags(set);
         Assert.True(set.TryParse(flags, out string error), error);
-        var environment = new ConfigEnvironment(Variables, this, () => HostName);
+        var environment = new ConfigEnvironment(Variables, this, () => HostName) { IsOnVolume = IsOnVolume };
         return ConfigLoader.Load(agentFlags.ToInput() with { Files = [.. Files, .. agentFlags.ConfigFiles] }, environment);
     }
 

@@ -23,6 +23,15 @@ internal sealed record ConfigLayer(ConfigLayerKind Kind, string Origin, ConfigOb
     /// <summary>The environment variable whose value is the whole source, if any.</summary>
     public string? Variable { get; init; }
 
+    /// <summary>The file that the source was read from, or empty.</summary>
+    public string FilePath { get; init; } = "";
+
+    /// <summary>Whether the source is loaded by a convention of the container images, without the operator naming it.</summary>
+    public bool IsImplicit { get; init; }
+
     /// <summary>Whether Consul has this kind of source too, so that its rules for legacy names apply.</summary>
     public bool ExistsInConsul => Kind is not (ConfigLayerKind.Variables or ConfigLayerKind.SetFlags);
+
+    /// <summary>Returns whether the source has a value for a top-level scalar key.</summary>
+    public bool Sets(string key) => Values[key] is not (null or "");
 }

@@ -18,7 +18,7 @@ internal sealed class EnvironmentSource(IReadOnlyDictionary<string, string> vari
     /// <summary>Read by cloud auto-join; not a configuration key.</summary>
     public const string ServiceAccountFolder = Prefix + "K8S_SERVICE_ACCOUNT_DIR";
 
-    /// <summary>Set to <c>helm</c> by the entry point of the image for HashiCorp's Helm chart; not a configuration key.</summary>
+    /// <summary>Set to <c>standard</c> or <c>helm</c> by the container images; not a configuration key.</summary>
     public const string Image = Prefix + "IMAGE";
 
     /// <summary>The variables for the flags that select sources instead of setting a key.</summary>

@@ -18,16 +18,18 @@ internal static class FileSource
     /// </summary>
     /// <param name="format"><c>json</c>, <c>hcl</c>, or empty to detect the format from each file's extension.</param>
     /// <param name="skip">Called with each file whose format is unknown.</param>
+    /// <param name="exclude">Selects files to omit.</param>
     /// <exception cref="ConfigException">A file cannot be read or is not a valid configuration.</exception>
-    public static IEnumerable<ConfigLayer> Read(IEnumerable<string> paths, string format, Action<string> skip)
+    public static IEnumerable<ConfigLayer> Read(
+        IEnumerable<string> paths, string format, Action<string> skip, Predicate<string>? exclude = null)
     {
         if (format is not ("" or "json" or "hcl")) throw new ConfigException("config: -config-format must be either 'hcl' or 'json'");
         foreach (string path in paths)
         {
             foreach (string file in GetFiles(path))
             {
-                if (Parse(file, named: file == path, format, skip) is { } source)
-                    yield return new(ConfigLayerKind.File, $"file {file}", source);
+                if (exclude?.Invoke(file) != true && Parse(file, named: file == path, format, skip) is { } source)
+                    yield return new(ConfigLayerKind.File, $"file {file}", source) { FilePath = file };
             }
         }
     }

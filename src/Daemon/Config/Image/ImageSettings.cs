@@ -1,0 +1,66 @@
+using System.Net.NetworkInformation;
+using Consul.Fast.Daemon.Config.Sources;
+using Consul.Fast.Daemon.Config.Templates;
+
+namespace Consul.Fast.Daemon.Config.Image;
+
+/// <summary>Supplies the addresses and the data directory, which HashiCorp's image passes as flags.</summary>
+internal sealed class ImageSettings(ImageVariables variables, ConfigEnvironment environment, List<string> warnings)
+{
+    private const string DataDirKey = "data_dir";
+
+    /// <param name="layers">All other sources, in ascending order of precedence.</param>
+    /// <exception cref="ConfigException">An interface has no IPv4 address.</exception>
+    public void AppendTo(List<ConfigLayer> layers, bool devMode)
+    {
+        AppendAddress(layers, "bind_addr", ImageVariables.BindInterface);
+        AppendAddress(layers, "client_addr", ImageVariables.ClientInterface);
+        if (!devMode) AppendDataDirectory(layers);
+    }
+
+    private static string GetDataDirectory(ConfigLayer layer) => (string)layer.Values[DataDirKey]!;
+
+    private static ConfigLayer CreateLayer(string origin, string key, string value) =>
+        new(ConfigLayerKind.Variables, origin, new ConfigObject { [key] = value });
+
+    private void AppendAddress(List<ConfigLayer> layers, string key, string variable)
+    {
+        bool isOverridden = layers.Exists(layer => layer.Kind is not (ConfigLayerKind.File or ConfigLayerKind.Servers) && layer.Sets(key));
+        if (isOverridden || variables.Find(variable) is not { } name) return;
+        string origin = EnvironmentSource.Describe(variable);
+        try
+        {
+            InterfaceAddress[] addresses = [.. environment.Interfaces.List().Where(static each => each.IsIPv4)];
+            InterfaceAddress found = Array.Find(addresses, each => each.Name == name) ?? throw new ConfigException(
+                $"{origin}: interface \"{name}\" does not exist or has no IPv4 address; use one of: "
+                + string.Join(", ", addresses.Select(static each => each.Name).Distinct()));
+            layers.Add(CreateLayer(origin, key, found.Address.ToString()));
+        }
+        catch (NetworkInformationException ex)
+        {
+            throw new ConfigException($"{origin}: cannot list the interfaces: {ex.Message}", ex);
+        }
+    }
+
+    private void AppendDataDirectory(List<ConfigLayer> layers)
+    {
+        ConfigLayer? last = layers.FindLast(static layer => layer.Sets(DataDirKey));
+        // Images before 0.3.0 read only the sources that the operator names, so the other sources must not move that directory.
+        ConfigLayer selected = layers.FindLast(static layer => layer.Sets(DataDirKey) && !layer.IsImplicit) ?? SelectImplicit(last);
+        string directory = GetDataDirectory(selected);
+        if (last is null || GetDataDirectory(last) != directory)
+        {
+            layers.Add(CreateLayer(selected.Origin, DataDirKey, directory));
+            if (last is not null) warnings.Add($"data_dir in {last.Origin} is ignored: using \"{directory}\" from {selected.Origin}");
+        }
+
+        bool isServer = layers.FindLast(static layer => layer.Sets("server"))?.Values["server"] is true;
+        if (isServer && !environment.IsOnVolume(directory))
+            warnings.Add($"data_dir \"{directory}\" is not on a volume, so this server's data is lost with its container: mount one there");
+    }
+
+    /// <summary>HashiCorp's image overrides the value in files, so files for it often name a directory outside the data volume.</summary>
+    private ConfigLayer SelectImplicit(ConfigLayer? configured) =>
+        configured is null || (environment.IsOnVolume(variables.DataDirectory) && !environment.IsOnVolume(GetDataDirectory(configured)))
+            ? CreateLayer("the container image", DataDirKey, variables.DataDirectory) : configured;
+}

@@ -1,0 +1,38 @@
+using Consul.Fast.Daemon.Config.Sources;
+
+namespace Consul.Fast.Daemon.Config.Image;
+
+/// <summary>
+/// The variables of HashiCorp's container image. That image reads them in a shell script; the agent does so itself, because the standard
+/// image has no shell. An empty variable counts as unset.
+/// </summary>
+internal sealed class ImageVariables(IReadOnlyDictionary<string, string> variables)
+{
+    /// <summary>Also a prefix of <see cref="EnvironmentSource.Prefix"/>.</summary>
+    public const string Prefix = "CONSUL_";
+
+    public const string LocalConfig = Prefix + "LOCAL_CONFIG";
+    public const string BindInterface = Prefix + "BIND_INTERFACE";
+    public const string ClientInterface = Prefix + "CLIENT_INTERFACE";
+    public const string ConfigDir = Prefix + "CONFIG_DIR";
+
+    /// <summary>Omits the variables for the directories, which start scripts commonly use for their own purposes.</summary>
+    private static readonly string[] s_imageOnly = [LocalConfig, BindInterface, ClientInterface];
+
+    public bool IsImage => Find(EnvironmentSource.Image) is not null;
+
+    public string ConfigDirectory => Find(ConfigDir) ?? "/consul/config";
+
+    public string DataDirectory => Find(Prefix + "DATA_DIR") ?? "/consul/data";
+
+    /// <summary>The paths that <c>auto_reload_config</c> watches in addition to those that the operator names.</summary>
+    public IEnumerable<string> WatchedPaths => IsImage ? [ConfigDirectory] : [];
+
+    /// <summary>The variables that are set although the agent is not in an image.</summary>
+    public IEnumerable<string> Ignored => s_imageOnly.Where(name => !IsImage && Find(name) is not null);
+
+    public IEnumerable<string> Warnings => Ignored.Select(static name =>
+        $"{EnvironmentSource.Describe(name)}: ignored outside the container images; in your own, set {EnvironmentSource.Image}=standard");
+
+    public string? Find(string name) => SettingText.Unwrap(variables.GetValueOrDefault(name, "")) is { Length: > 0 } text ? text : null;
+}
