@@ -1,7 +1,13 @@
 #!/bin/sh
-# Runs the binary with the given arguments. The Helm chart puts the word "consul" before them.
-[ "${1-}" != consul ] || shift
-# Makes an agent warn if api_version is not set.
-export CONSUL_FAST_IMAGE=helm
+# Runs a command of the binary, or another program. The binary itself implements the other conventions of HashiCorp's image.
+
+# The binary's commands take precedence over programs of the same name, such as "join". It exits with 127 for an unknown command.
+is_other_program() {
+    command -v -- "$1" >/dev/null || return 1
+    /usr/bin/consul "$1" -help >/dev/null 2>&1
+    [ $? = 127 ]
+}
+
+is_other_program "${1-}" || set -- /usr/bin/consul "$@"
 # tini forwards signals, and reaps the orphans of script checks and of probes that time out.
-exec /usr/bin/tini -s -- /usr/bin/consul "$@"
+exec /usr/bin/tini -s -- "$@"
