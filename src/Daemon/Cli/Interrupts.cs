@@ -8,7 +8,7 @@ namespace Consul.Fast.Daemon.Cli;
 /// </summary>
 internal sealed class Interrupts : IAsyncDisposable
 {
-    private readonly ProcessSignals _signals = ProcessSignals.ForEnd();
+    private readonly ProcessSignals _signals;
     private readonly CancellationTokenSource _ended;
     private readonly Task _taking;
     private readonly Lock _gate = new();
@@ -16,7 +16,14 @@ internal sealed class Interrupts : IAsyncDisposable
     private PosixSignal? _undelivered;
 
     public Interrupts(CancellationToken cancellation)
+        : this(ProcessSignals.ForEnd(), cancellation)
     {
+    }
+
+    /// <param name="signals">Disposed with this instance.</param>
+    public Interrupts(ProcessSignals signals, CancellationToken cancellation)
+    {
+        _signals = signals;
         _ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         Token = _ended.Token;
         _taking = TakeAsync();

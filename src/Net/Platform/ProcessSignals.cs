@@ -13,7 +13,7 @@ public sealed class ProcessSignals : IDisposable
 
     private readonly Channel<PosixSignal> _caught = Channel.CreateUnbounded<PosixSignal>();
     private readonly TaskCompletionSource _disposed = new();
-    private readonly IDisposable[] _registrations;
+    private readonly List<IDisposable> _registrations;
 
     public ProcessSignals(params PosixSignal[] signals) =>
         _registrations = [.. signals.SelectMany(Register), s_interrupted.Token.Register(() => _caught.Writer.TryWrite(PosixSignal.SIGINT))];
@@ -28,6 +28,14 @@ public sealed class ProcessSignals : IDisposable
 
     /// <summary>Listens for the signals that terminate any command: SIGINT and SIGTERM.</summary>
     public static ProcessSignals ForEnd() => new(PosixSignal.SIGINT, PosixSignal.SIGTERM);
+
+    /// <summary>Also listens for SIGHUP, unless the process was started with that signal ignored, as by <c>nohup</c>.</summary>
+    public static ProcessSignals ForEndOrHangup()
+    {
+        ProcessSignals signals = ForEnd();
+        if (!OperatingSystem.IsWindows()) signals._registrations.Add(signals.Register(PosixSignal.SIGHUP, PosixSignal.SIGHUP));
+        return signals;
+    }
 
     /// <summary>
     /// Lets SIGINT and SIGTERM terminate the process until a handler is registered. Must be called before any output, because initializing
