@@ -1,9 +1,12 @@
 using System.Diagnostics;
+using System.Net;
+using Consul.Fast.Daemon.Cli.Bench;
 
 namespace Consul.Fast.Perf.Load;
 
 /// <summary>
-/// Runs one group of simulated clients for <c>perf/compare</c>, which starts a process per server to stay within the open file limit.
+/// Runs a group of the simulated clients of <c>bench</c> for <c>perf/compare</c>, which gives each client its own token, times the
+/// changes itself, and starts a process per server to stay within the open file limit.
 /// </summary>
 /// <remarks>
 /// The process prints <c>ready</c> when its clients are running. For each input line, it prints <c>waiting</c>, and then the time on the
@@ -12,24 +15,39 @@ namespace Consul.Fast.Perf.Load;
 /// </remarks>
 internal static class ClientGroupRun
 {
-    /// <summary>Few enough that no TLS handshake times out while the servers and the load generators saturate the machine.</summary>
-    private const int ConcurrentDials = 32;
+    private const int Batch = 128;
+
+    private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(2);
 
     public static async Task ExecuteAsync(LoadOptions options)
     {
-        await using var group = new ClientGroup(options);
-        await group.EachAsync(static client => client.RegisterAsync(), ConcurrentDials);
+        string[]? tokens = options.TokensFile.Length > 0 ? await File.ReadAllLinesAsync(options.TokensFile) : null;
+        await using var group = new ClientGroup(new ClientGroupSettings
+        {
+            Datacenter = "dc1",
+            Servers = [new IPEndPoint(IPAddress.Parse(options.Host), options.Port)],
+            GetToken = number => tokens?[number] ?? "",
+            Tls = options.Tls,
+            FirstNumber = options.FirstClient,
+        });
+        while (group.Count < options.Connections)
+        {
+            // After a failed dial, the rest of the batch dials when it registers.
+            if (await group.ConnectAsync(Math.Min(Batch, options.Connections - group.Count)) is { } error)
+                await Console.Error.WriteLineAsync(error);
+        }
+
         await group.StartAsync();
         Console.WriteLine("ready");
 
         while (await ReadLineAsync() is not null)
         {
-            Task<long[]> arrivals = group.ExpectChangeAsync();
+            Task<long[]> arrivals = Task.WhenAll(group.ExpectChange()).WaitAsync(s_timeout);
             Console.WriteLine("waiting");
             Console.WriteLine(FormattableString.Invariant($"{(double)(await arrivals).Max() / Stopwatch.Frequency:F6}"));
         }
 
-        Console.WriteLine(await group.StopAsync());
+        Console.WriteLine(await group.CountLostAsync());
     }
 
     /// <summary>Console input blocks its thread, so it is read outside the thread pool.</summary>

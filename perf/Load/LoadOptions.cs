@@ -8,10 +8,6 @@ namespace Consul.Fast.Perf.Load;
 internal enum Work
 {
     /// <summary>
-    /// All connections run a blocking query on one key, which is changed repeatedly. Measures the time from change to response.
-    /// </summary>
-    Watch,
-    /// <summary>
     /// All connections subscribe to one service, whose instances change one at a time. Measures the time from change to event.
     /// </summary>
     Subscribe,
@@ -33,9 +29,7 @@ internal enum Work
     RpcBulk,
     /// <summary>Each connection makes one RPC and keeps its stream open. Measures the time from dial to reply.</summary>
     RpcIdle,
-    /// <summary>Each connection is a client agent with a service, a check, a session and five blocking queries.</summary>
-    Clients,
-    /// <summary>The same clients, as one of several groups that another process coordinates.</summary>
+    /// <summary>The simulated clients of <c>bench</c>, as one of several groups that another process coordinates.</summary>
     ClientGroup,
 }
 
@@ -43,26 +37,24 @@ internal enum Work
 internal sealed record LoadOptions
 {
     public const string Usage = """
-        What `consul-fast bench` does not measure: waiting clients, and the port of the servers.
+        What `consul-fast bench` does not measure: subscriptions, proxies, and single RPCs.
 
-        usage: load [-work=watch|subscribe|tokens] [-address=127.0.0.1:8500] [-connections=64] [-value=512] [-rounds=20] [-rpc=8300]
+        usage: load [-work=subscribe|tokens] [-address=127.0.0.1:8500] [-connections=64] [-value=512] [-rounds=20] [-rpc=8300]
                     [-token=SECRET] [-pid=N]
                load -work=stall [-address=127.0.0.1:8500] [-streams=1] [-seconds=5] [-token=SECRET]
-               load -work=clients [-address=127.0.0.1:8300] [-connections=1] [-seconds=5] [-rounds=20] [-pid=N] [-kill=N -next=HOST]
                load -work=client-group [-address=127.0.0.1:8300] [-connections=1] [-first=0] [-tokens=FILE]
                     [-ca-file=FILE -cert-file=FILE -key-file=FILE]
                load -work=proxies -address=127.0.0.1:8502 [-connections=64]
                load -work=dataplanes -servers=HOST,HOST -ca-file=FILE -key-file=FILE [-connections=64]
                load -work=rpc-ping|rpc-get|rpc-put|rpc-bulk|rpc-idle [-address=127.0.0.1:8300] [-connections=1] [-streams=64]
                     [-seconds=5] [-value=512] [-pid=N]
-          -kill       process id of the server, which is killed in the end; the clients go on with the server at -next
           -first      number of the group's first client
           -tokens     file with one token per line; client N uses line N, counted from 0
           -ca-file    enables TLS; the clients verify the server's name and present the certificate in -cert-file
           -servers    addresses of the servers, with TLS on the gRPC port 8502; the dataplanes log in with JWTs signed by -key-file
           -streams    calls in flight on each connection
           -value      bytes of a written or read value
-          -rounds     changes of the watched key or service; tokens that are made
+          -rounds     changes of the watched service; tokens that are made
           -token      sent with each request
           -rpc        port of the server that takes subscriptions
           -pid        process id of the server, for its CPU time per request and its memory; more with commas
@@ -74,15 +66,13 @@ internal sealed record LoadOptions
 
     public string Host { get; private set; } = "127.0.0.1";
     public int Port => _port ?? (IsRpc ? 8300 : Work == Work.Dataplanes ? 8502 : 8500);
-    public Work Work { get; private set; } = Work.Watch;
+    public Work Work { get; private set; } = Work.Subscribe;
     public bool IsRpc => Work >= Work.RpcPing;
     public int Connections => _connections ?? (IsRpc ? 1 : 64);
     public int Streams => _streams ?? (Work is Work.RpcBulk or Work.RpcIdle or Work.Stall ? 1 : 64);
     public int FirstClient { get; private set; }
-    public int Victim { get; private set; }
     public TimeSpan Duration { get; private set; } = TimeSpan.FromSeconds(5);
     public int ValueBytes { get; private set; } = 512;
-    public string NextHost { get; private set; } = "";
     public int Rounds { get; private set; } = 20;
     public int RpcPort { get; private set; } = 8300;
     public string[] Servers { get; private set; } = [];
@@ -93,15 +83,6 @@ internal sealed record LoadOptions
 
     /// <summary>Returns the current resource usage of the <c>-pid</c> processes, or null if none were given.</summary>
     public ProcessUsage? Use() => ProcessIds.Length == 0 ? null : ProcessUsage.Measure(ProcessIds);
-
-    /// <summary>
-    /// Returns the resident bytes of the <c>-pid</c> processes, excluding file-backed pages, which vary with the code being run.
-    /// </summary>
-    public long? PrivateMemory() => ProcessIds.Length == 0 ? null : ProcessIds.Sum(static process =>
-    {
-        long[] pages = Array.ConvertAll(File.ReadAllText($"/proc/{process}/statm").Split(' '), long.Parse);
-        return (pages[1] - pages[2]) * Environment.SystemPageSize;
-    });
 
     public static bool TryParse(string[] args, out LoadOptions options, out string error)
     {
@@ -115,7 +96,6 @@ internal sealed record LoadOptions
             return false;
         }
 
-        if (options.Victim > 0 != options.NextHost.Length > 0) error = "-kill and -next go together";
         if (options is { Work: Work.Dataplanes } and not { Servers.Length: > 0, Tls: { CaFile.Length: > 0, KeyFile.Length: > 0 } })
             error = "-work=dataplanes needs -servers, -ca-file and -key-file";
         return error.Length == 0;
@@ -131,9 +111,6 @@ internal sealed record LoadOptions
             case "work" when Enum.TryParse(value.Replace("-", "", StringComparison.Ordinal), ignoreCase: true, out Work work):
                 Work = work;
                 return true;
-            case "next":
-                NextHost = value;
-                return System.Net.IPAddress.TryParse(value, out _);
             case "servers":
                 Servers = value.Split(',');
                 return Servers.All(static server => System.Net.IPAddress.TryParse(server, out _));
@@ -153,7 +130,6 @@ internal sealed record LoadOptions
             case "connections": return (_connections = Number(value)) > 0;
             case "streams": return (_streams = Number(value)) > 0;
             case "first": return (FirstClient = Number(value)) >= 0;
-            case "kill": return (Victim = Number(value)) > 0;
             case "value": return (ValueBytes = Number(value)) >= 0;
             case "rounds": return (Rounds = Number(value)) > 0;
             case "rpc": return (RpcPort = Number(value)) > 0;

@@ -23,9 +23,6 @@ internal sealed record LoadReport(Work Work, long Failures, TimeSpan Elapsed, lo
     /// <summary>Server memory per token, or null if not measured.</summary>
     public double? TokenBytes { get; init; }
 
-    /// <summary>Server CPU time spent between a change and the last response to it.</summary>
-    public TimeSpan? WakingCpu { get; init; }
-
     public string Describe()
     {
         var text = new StringBuilder();
@@ -42,7 +39,6 @@ internal sealed record LoadReport(Work Work, long Failures, TimeSpan Elapsed, lo
         if (requests == 0) return text.ToString();
         text.Append(CultureInfo.InvariantCulture, $"\nclient {ClientCpu.TotalMicroseconds / requests,10:F1} µs CPU per request");
         if (ServerCpu is { } cpu) text.Append(CultureInfo.InvariantCulture, $"\nserver {cpu.TotalMicroseconds / requests,10:F1} µs CPU per request");
-        if (WakingCpu is { } waking) text.Append(CultureInfo.InvariantCulture, $"\nserver {waking.TotalMicroseconds / requests,10:F1} µs of them to wake");
         if (ConnectionBytes is { } bytes) text.Append(CultureInfo.InvariantCulture, $"\nserver {bytes,10:F0} bytes per connection");
         if (TokenBytes is { } retained)
             text.Append(CultureInfo.InvariantCulture, $"\nserver {retained,10:F0} bytes per token with its policy");

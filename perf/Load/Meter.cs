@@ -39,10 +39,10 @@ internal sealed class Recorder
 
     public long Failures { get; private set; }
 
-    /// <summary>Records a request that started at <paramref name="begin"/> and has just completed.</summary>
+    /// <summary>Records a request that started at <paramref name="begin"/> and has just completed. A failure is not throughput.</summary>
     public void Add(long begin, bool succeeded)
     {
-        Latencies.Add(Stopwatch.GetTimestamp() - begin);
-        if (!succeeded) Failures++;
+        if (succeeded) Latencies.Add(Stopwatch.GetTimestamp() - begin);
+        else Failures++;
     }
 }

@@ -20,10 +20,8 @@ if (options.Work is Work.ClientGroup or Work.Proxies or Work.Dataplanes)
 
 LoadReport report = await (options.Work switch
 {
-    Work.Watch => WatchRun.ExecuteAsync(options),
     Work.Subscribe => SubscriptionRun.ExecuteAsync(options),
     Work.Tokens => TokenRun.ExecuteAsync(options),
-    Work.Clients => ClientsRun.ExecuteAsync(options),
     _ => RpcRun.ExecuteAsync(options),
 });
 await Console.Out.WriteLineAsync(report.Describe());

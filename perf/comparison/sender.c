@@ -1,5 +1,6 @@
-// Baseline for the cost of waking blocking queries: parks every request that has an index, and on each PUT sends all of them the same
-// prebuilt response. Usage: sender HOST PORT BODY_BYTES. Each request must arrive in a single read.
+// Baseline for the cost of waking blocking queries: parks every request that has an index, and on each write of the key that
+// `bench -work=watch` watches, sends all of them the same prebuilt response. Its body is an empty list, which satisfies the other requests
+// of bench. Usage: sender HOST PORT BODY_BYTES. Each request must arrive in a single read.
 #define _GNU_SOURCE
 #include <arpa/inet.h>
 #include <err.h>
@@ -18,7 +19,7 @@ static char answer[BYTES_MAX];
 
 static void change(void) {
     answer_bytes = snprintf(answer, sizeof answer, "HTTP/1.1 200 OK\r\nX-Consul-Index: %d\r\nContent-Length: %d\r\n\r\n%*s",
-                            ++version, body_bytes, body_bytes, "");
+                            ++version, body_bytes, body_bytes, "[]");
     if (answer_bytes >= BYTES_MAX) errx(1, "the body is too long");
 }
 
@@ -31,7 +32,7 @@ static void serve(int client) {
     ssize_t count = recv(client, request, sizeof request, 0);
     if (count <= 0) {
         close(client);
-    } else if (request[0] == 'P') {
+    } else if (request[0] == 'P' && memmem(request, count, "/first?", 7)) {
         change();
         reply(client);
         for (int i = 0; i < watching; i++) reply(watches[i]);

@@ -3,11 +3,13 @@
 Each section takes the options and the binaries (Consul.Fast first), and yields its table's header and rows.
 """
 import base64, concurrent.futures, contextlib, json, os, pathlib, re, shutil, statistics, struct, subprocess, sys, tempfile, time
+from .isolation import spawn
 from .pages import columns, thousands
 from .servers import OURS, ROOT, Agent, Etcd, Nginx, Sender, cluster, until
 
 CPU = "ServerCpuMicrosecondsPerRequest"
 KEY = "/v1/kv/key"
+WATCHERS = 5000
 WAKE = "wake and respond to one of 5,000 blocking queries"
 # By cluster size: the workload name, the index of the target server (0 is the leader), and the flags for `bench`.
 REQUESTS = {
@@ -43,14 +45,31 @@ def bench(servers, seconds, *flags, asked=0):
     return json.loads(run(OURS, "bench", f"-http-addr={servers[asked].url}", f"-pid={ids}", f"-duration={seconds:g}s", "-format=json", *flags))
 
 
-def watch(server, changes):
-    return project("Load", "-work=watch", f"-address={server.host}:8500", "-connections=5000", f"-rounds={changes}", f"-pid={server.pid}")
+def watch(server, seconds):
+    return bench([server], seconds, "-work=watch", f"-connections={WATCHERS}")
 
 
 def wake(server):
-    """Measures waking blocking queries, and returns the result in the format of `bench`."""
-    text = watch(server, 5)
-    return {CPU: number("# µs of them", text), "LatencyMicroseconds": {"P99": number("p99 #", text)}}
+    """Counts only the CPU time between each change and its last response."""
+    result = watch(server, 3)
+    return result | {CPU: result["Changes"]["ServerCpuMicrosecondsPerUpdate"]}
+
+
+def parked_bytes(server: Agent) -> float:
+    """Returns the server's anonymous memory per watcher, just before the first change."""
+    def has_changed() -> bool:
+        return any(entry["Key"].endswith("/first") and entry["Flags"] for entry in json.loads(server.call("/v1/kv/?recurse")))
+
+    sizes = [server.megabytes("RssAnon")]
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        running = pool.submit(watch, server, 2)
+        while concurrent.futures.wait([running], 0.1).not_done:
+            size = server.megabytes("RssAnon")
+            if has_changed():
+                break
+            sizes.append(size)
+        running.result()
+    return (sizes[-1] - sizes[0]) * 1e6 / WATCHERS
 
 
 def latency(result, share):
@@ -93,9 +112,13 @@ def grpc(etcd, seconds, method, message):
     body.write_bytes(struct.pack(">BI", 0, len(message)) + message)
     before = etcd.cpu()
     text = run("h2load", "-c64", "-m1", f"-D{1000 * seconds:.0f}ms", "-d", body, "-H", "content-type: application/grpc", f"{etcd.url}/etcdserverpb.KV/{method}")
-    if number(r"\(#\) data", text) == 0:
+    cpu = etcd.cpu() - before
+    # A gRPC error has status 200, so only etcd's own counters show it. The end of the run cancels the requests in flight.
+    handled = re.findall(rf'grpc_server_handled_total{{grpc_code="(\w+)",grpc_method="{method}".*}} (\S+)', etcd.call("/metrics").decode())
+    errors = sum(float(count) for code, count in handled if code != "OK")
+    if number(r"\(#\) data", text) == 0 or errors > 0.02 * sum(float(count) for _, count in handled):
         sys.exit(f"etcd refused {method}:\n{text}")
-    return {CPU: (etcd.cpu() - before) * 1e6 / number("# succeeded", text)}
+    return {CPU: cpu * 1e6 / number("# succeeded", text)}
 
 
 def others(options, programs):
@@ -133,7 +156,7 @@ def waiting(options, program):
     with cluster(program, 1) as (server,):
         # Consul.Fast trims its heap one second after startup, which must not affect the per-query measurement.
         time.sleep(2)
-        each = number("# bytes per connection", watch(server, 1))
+        each = parked_bytes(server)
         yield "memory for each of 5,000 blocking queries, with its connection", f"{each / 1000:.1f} KB"
         starts = []
         for _ in range(5):
@@ -149,16 +172,27 @@ def waiting(options, program):
 
 
 def clients(options, programs):
-    yield ["10,000 clients at the leader of three servers", "Consul.Fast"]
+    def is_measuring() -> bool:
+        return any(name.endswith("-service-0") and b"-node-0" in follower.call(f"/v1/catalog/service/{name}")
+                   for name in json.loads(follower.call("/v1/catalog/services")))
+
+    count = min(options.clients, 10_000)
+    flags = ["-work=clients", f"-connections={count}"]
+    yield [f"{thousands(count)} clients on three servers", "Consul.Fast"]
     with cluster(programs[0], 3) as (leader, follower, _):
-        text = project("Load", "-work=clients", f"-address={leader.host}:8300", "-connections=10000", "-seconds=30", "-rounds=5",
-                       f"-pid={leader.pid}", f"-kill={leader.pid}", f"-next={follower.host}")
-    yield ["50,000 registrations", f"{number('# s for', text)} s"]
-    yield ["the leader's CPU while nothing changes", f"{number('# % of', text)} % of a core"]
-    yield ["its memory", f"{number('# MB', text):.0f} MB"]
-    yield ["a change has reached all, the slowest of five", f"{number('p100#', text) / 1e6:.2f} s"]
-    yield ["the leader is killed: all have registered again", f"{number('# s from', text)} s"]
-    yield ["sessions or registrations lost", f"{number('# failed', text):.0f}"]
+        result = bench([leader], 3 * options.seconds, *flags)
+        yield ["all have connected and registered", f"{result['Clients']['ConnectSeconds']:.1f} s"]
+        yield ["the leader's memory", f"{result['ServerMemoryBytes'] / 1e6:.0f} MB"]
+        yield ["a change has reached all: slowest", f"{result['Changes']['ReachedAllMicroseconds']['Max'] / 1e6:.2f} s"]
+        # The RPCs to the killed server fail, so this run's exit code is 1.
+        with spawn(OURS, "bench", f"-http-addr={follower.url}", f"-duration={10 * options.seconds:g}s", "-format=json", *flags,
+                   stdout=subprocess.PIPE) as process:
+            until("the first change", is_measuring, pause=0.5)
+            leader.kill()
+            result = json.loads(process.stdout.read() or sys.exit("bench has failed"))
+    yield ["the leader is killed: the slowest update", latency(result, "Max")]
+    yield ["failed RPCs and updates", thousands(sum(failure["Count"] for failure in result["Failures"]))]
+    yield ["sessions or registrations lost", str(result["Clients"]["LostSessions"])]
 
 
 @side_by_side

@@ -28,7 +28,11 @@ internal static class Examples
             "agent -server -bootstrap-expect=3 -data-dir=data \\\n          -bind=10.0.0.1 -retry-join=10.0.0.2 -retry-join=10.0.0.3",
             "agent -data-dir=data -bind=10.0.0.4 -retry-join=10.0.0.1",
         ],
-        ["bench"] = ["bench", "bench -work=put -rate=1000 -duration=1m", "bench -work=path -path=/v1/catalog/services -chart=a.svg"],
+        ["bench"] =
+        [
+            "bench", "bench -work=put -rate=1000 -duration=1m", "bench -work=path -path=/v1/catalog/services -chart=a.svg",
+            "bench -work=clients -connections=250 -ramp",
+        ],
         ["catalog datacenters"] = ["catalog datacenters"],
         ["catalog nodes"] = ["catalog nodes", "catalog nodes -service=web -near=_agent", "catalog nodes -node-meta=rack=7 -detailed"],
         ["catalog services"] = ["catalog services", "catalog services -tags", "catalog services -node=node-1"],

@@ -11,7 +11,7 @@ public sealed class InterruptTests
     [Fact]
     [Trait("Suite", "Long")]
     public Task Interrupted_command_exits_when_the_agent_hangs() => Task.WhenAll(
-        GivesUpAsync("Error writing the first key: Put", "bench"),
+        GivesUpAsync("Error: failed to check the token's permissions: Post", "bench"),
         GivesUpAsync("Failed to create session: Put", "exec", "true"),
         GivesUpAsync("Lock acquisition failed: failed to create session: Put", "lock", "p", "true"),
         GivesUpAsync("==> Error preparing configuration: Failed looking up sidecar", "connect", "proxy", "-sidecar-for=web"));

@@ -13,6 +13,9 @@ internal sealed class BenchConnection(Stream stream) : IDisposable
     private int _start;
     private int _end;
 
+    /// <summary>Whether the last response's body starts like the JSON values <c>false</c> or <c>[]</c>.</summary>
+    public bool IsBodyNegative { get; private set; }
+
     public ValueTask SendAsync(ReadOnlyMemory<byte> request, CancellationToken cancellation) => stream.WriteAsync(request, cancellation);
 
     /// <summary>Reads one complete response.</summary>
@@ -23,7 +26,7 @@ internal sealed class BenchConnection(Stream stream) : IDisposable
         while ((headEnd = _buffer.AsSpan(_start, _end - _start).IndexOf("\r\n\r\n"u8)) < 0) await FillAsync(cancellation);
         BenchResponse response = ReadHead(_buffer.AsSpan(_start, headEnd + 2), out long? length);
         _start += headEnd + 4;
-        if (length is { } whole) await SkipAsync(whole, cancellation);
+        if (length is { } whole) await SkipAsync(whole, isFirst: true, cancellation);
         else await SkipPiecesAsync(cancellation);
         return response;
     }
@@ -57,20 +60,27 @@ internal sealed class BenchConnection(Stream stream) : IDisposable
 
     private async ValueTask SkipPiecesAsync(CancellationToken cancellation)
     {
-        while (true)
+        for (bool isFirst = true; ; isFirst = false)
         {
             int end;
             while ((end = _buffer.AsSpan(_start, _end - _start).IndexOf("\r\n"u8)) < 0) await FillAsync(cancellation);
             if (!Utf8Parser.TryParse(_buffer.AsSpan(_start, end), out long length, out _, 'x'))
                 throw new IOException("the server sent a chunked body without chunk sizes");
             _start += end + 2;
-            await SkipAsync(length + 2, cancellation);
+            await SkipAsync(length + 2, isFirst, cancellation);
             if (length == 0) return;
         }
     }
 
-    private async ValueTask SkipAsync(long length, CancellationToken cancellation)
+    private async ValueTask SkipAsync(long length, bool isFirst, CancellationToken cancellation)
     {
+        if (isFirst)
+        {
+            int start = (int)Math.Min(2, length);
+            while (_end - _start < start) await FillAsync(cancellation);
+            IsBodyNegative = _buffer.AsSpan(_start, start) is [(byte)'f', (byte)'a'] or [(byte)'[', (byte)']'];
+        }
+
         while (length > _end - _start)
         {
             length -= _end - _start;

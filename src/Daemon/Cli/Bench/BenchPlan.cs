@@ -1,26 +1,20 @@
 namespace Consul.Fast.Daemon.Cli.Bench;
 
-/// <summary>A benchmark's workload, rate and duration.</summary>
+/// <summary>The requests, rate and duration of one <see cref="BenchRun"/>.</summary>
 internal sealed record BenchPlan
 {
-    /// <summary>A description of the workload, for the report.</summary>
-    public required string Title { get; init; }
-
-    public required int Connections { get; init; }
+    /// <summary>One function per connection.</summary>
+    public required IReadOnlyList<BenchExchange> Exchanges { get; init; }
 
     public required TimeSpan Duration { get; init; }
 
-    /// <summary>
-    /// How long to wait for in-flight requests at the end. An abandoned write could be applied after its key has been deleted.
-    /// </summary>
-    public TimeSpan Grace { get; init; } = TimeSpan.FromSeconds(2);
+    /// <summary>How long to wait for responses after the end. Overdue requests are still sent during its first quarter.</summary>
+    public required TimeSpan Grace { get; init; }
 
     /// <summary>The total requests per second across all connections, or 0 for no limit.</summary>
     public long Rate { get; init; }
-
-    /// <summary>Returns the requests that the connection with the given index cycles through.</summary>
-    public required Func<int, byte[][]> Requests { get; init; }
-
-    /// <summary>Opens one connection.</summary>
-    public required Func<CancellationToken, Task<Stream>> Connect { get; init; }
 }
+
+/// <summary>Sends one request and receives its response. Returns the reason if the response is not a success, or null.</summary>
+/// <exception cref="IOException">The connection failed. The next call reconnects.</exception>
+internal delegate ValueTask<string?> BenchExchange(CancellationToken cancellation);

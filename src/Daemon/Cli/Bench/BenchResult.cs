@@ -1,62 +1,41 @@
-using System.Globalization;
-using System.Text;
-using Consul.Fast.Daemon.Json;
-
 namespace Consul.Fast.Daemon.Cli.Bench;
 
-/// <param name="Failures">The number of failures for each reason.</param>
-/// <param name="OwnCpu">The CPU time used by the benchmark client.</param>
-internal sealed record BenchResult(
-    BenchPlan Plan, TimeSpan Elapsed, LatencyHistogram Latencies, SortedDictionary<string, long> Failures, TimeSpan OwnCpu)
+/// <summary>The measurements of one step.</summary>
+/// <param name="Rate">The target rate, or 0 if there is none.</param>
+internal sealed record BenchResult(int Connections, long Rate, BenchTally Tally, StepUsage Usage)
 {
-    /// <summary>The latency quantiles to report.</summary>
-    public static readonly double[] Shares = [0.5, 0.9, 0.99, 0.999, 0.9999];
+    /// <summary>For each change, the time until it had reached all watchers or clients. Null for a workload of requests.</summary>
+    public LatencyHistogram? Changes { get; init; }
 
-    /// <summary>The CPU time used by the server during the run, or null if its process is unknown.</summary>
-    public TimeSpan? ServerCpu { get; init; }
+    /// <summary>The servers' CPU time between the changes and their last deliveries, if their processes are known.</summary>
+    public TimeSpan? WakingCpu { get; init; }
 
-    /// <summary>The server's resident memory at the end of the run, in bytes.</summary>
-    public long? ServerMemory { get; init; }
+    public ClientFigures? Clients { get; init; }
 
-    private double PerSecond => Latencies.Count / Elapsed.TotalSeconds;
+    /// <summary>Null if elections were not observed.</summary>
+    public long? Elections { get; init; }
 
-    public string ToText()
-    {
-        var text = new StringBuilder();
-        string pace = Plan.Rate == 0 ? "as fast as possible" : Number($"at {Plan.Rate} per second");
-        Line(Number($"{Plan.Title}, {Plan.Connections} connections, {pace}, {Elapsed.TotalSeconds:F1} s"));
-        Line("");
-        Line(Number($"answered  {Latencies.Count} requests, {PerSecond:F0} per second"));
-        foreach ((string reason, long count) in Failures) Line(Number($"failed    {count} times: {reason}"));
-        if (Latencies.Count == 0) return text.ToString().TrimEnd();
-        foreach (double share in Shares) Line(Number($"p{share * 100,-8:0.##} {Milliseconds(Latencies.At(share))}"));
-        Line($"longest   {Milliseconds(Latencies.Max)}");
-        if (ServerCpu is { } cpu) Line(Number($"server    {cpu.TotalMicroseconds / Latencies.Count:F1} us of CPU per request"));
-        if (ServerMemory is { } bytes) Line(Number($"          {bytes / 1e6:F0} MB of memory"));
-        Line(Number($"client    {OwnCpu.TotalMicroseconds / Latencies.Count:F1} us of CPU per request"));
-        return text.ToString().TrimEnd();
+    /// <summary>Why the step did not hold, or null.</summary>
+    public string? Problem { get; init; }
 
-        void Line(string line) => text.Append(line).Append('\n');
-    }
+    /// <summary>What a ramp raises.</summary>
+    public long Load => Changes is null ? Rate : Connections;
 
-    public string ToJson()
-    {
-        double requests = Math.Max(1, Latencies.Count);
-        var report = new BenchReport(
-            Plan.Title, Plan.Connections, Plan.Rate, Math.Round(Elapsed.TotalSeconds, 3), Latencies.Count, Math.Round(PerSecond, 1),
-            [.. Failures.Select(static failure => new BenchFailure(failure.Key, failure.Value))],
-            new BenchTimes(
-                Math.Round(Latencies.Mean / 1000, 1), Microseconds(0.5), Microseconds(0.9), Microseconds(0.99), Microseconds(0.999),
-                Microseconds(0.9999), Microseconds(1)),
-            Math.Round((ServerCpu ?? TimeSpan.Zero).TotalMicroseconds / requests, 2),
-            ServerMemory ?? 0,
-            Math.Round(OwnCpu.TotalMicroseconds / requests, 2));
-        return CliJson.Text(writer => RecordJson.Write(writer, report));
-    }
+    public double PerSecond => Tally.Successes / Math.Max(1e-6, Usage.Elapsed.TotalSeconds);
 
-    private double Microseconds(double share) => Math.Round(Latencies.At(share) / 1000.0, 1);
+    public long P99 => Tally.Latencies.At(0.99);
+}
 
-    private static string Milliseconds(long nanoseconds) => Number($"{nanoseconds / 1e6:0.00} ms");
+/// <param name="Added">The simulated clients that this step added.</param>
+/// <param name="ConnectTime">The time until they had connected, registered, created their sessions and started their queries.</param>
+/// <param name="Lost">The clients that have lost their session or registration.</param>
+internal sealed record ClientFigures(int Added, TimeSpan ConnectTime, int Lost);
 
-    private static string Number(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
+/// <summary>The results of a benchmark, which has at least one step.</summary>
+/// <param name="Unit">The unit of the steps' load.</param>
+/// <param name="Summary">The concluding sentence of a ramp; null without <c>-ramp</c>.</param>
+internal sealed record BenchOutcome(string Title, string Unit, IReadOnlyList<BenchResult> Steps, string? Summary)
+{
+    /// <summary>The last step that held, or else the only step.</summary>
+    public BenchResult Best => Steps.LastOrDefault(static step => step.Problem is null) ?? Steps[0];
 }

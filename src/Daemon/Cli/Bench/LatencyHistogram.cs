@@ -9,30 +9,21 @@ internal sealed class LatencyHistogram
     private const int Steps = 1 << StepBits;
 
     private readonly long[] _counts = new long[(64 - StepBits) * Steps];
-    private long _sum;
+    private double _sum;
 
     public long Count { get; private set; }
 
     public long Max { get; private set; }
 
-    public double Mean => Count == 0 ? 0 : (double)_sum / Count;
+    public double Mean => Count == 0 ? 0 : _sum / Count;
 
     /// <param name="nanoseconds">Must not be negative.</param>
-    public void Add(long nanoseconds)
+    public void Add(long nanoseconds, long count = 1)
     {
-        Count++;
-        _sum += nanoseconds;
+        Count += count;
+        _sum += (double)nanoseconds * count;
         Max = Math.Max(Max, nanoseconds);
-        _counts[GetStep((ulong)nanoseconds)]++;
-    }
-
-    /// <summary>Merges another histogram into this one.</summary>
-    public void Add(LatencyHistogram other)
-    {
-        Count += other.Count;
-        _sum += other._sum;
-        Max = Math.Max(Max, other.Max);
-        for (int step = 0; step < _counts.Length; step++) _counts[step] += other._counts[step];
+        _counts[GetStep((ulong)nanoseconds)] += count;
     }
 
     /// <summary>Returns the latency at the given quantile in nanoseconds, or 0 if the histogram is empty.</summary>

@@ -13,9 +13,9 @@ public sealed class BenchCommandTests
     private static readonly byte[] s_response = "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n"u8.ToArray();
 
     [Fact]
-    public async Task Reads_are_measured_and_leave_nothing_behind()
+    public async Task Reads_are_measured()
     {
-        using var agent = new StubAgent { Otherwise = (200, "true") };
+        using var agent = new StubAgent { Otherwise = (200, "[]") };
 
         CliRun run = await agent.Run("bench", "-duration=200ms", "-connections=2", "-format=json");
 
@@ -23,10 +23,19 @@ public sealed class BenchCommandTests
         Assert.True(run.Exit == 0, run.Error + run.Out);
         using JsonDocument report = JsonDocument.Parse(run.Out);
         long requests = report.RootElement.GetProperty("Requests").GetInt64();
-        Assert.InRange(requests, 1, agent.Requests.Count);
-        string folder = agent.Requests[0]["PUT /v1/kv/".Length..].Split('/')[0];
-        Assert.Equal($"DELETE /v1/kv/{folder}/?recurse=", agent.Requests[^1]);
-        Assert.All(agent.Requests.Skip(1).SkipLast(1), request => Assert.Equal($"GET /v1/kv/{folder}/first", request));
+        Assert.Equal(agent.Requests.Count(static request => request.Split('/') is ["GET ", "v1", "kv", _, "first"]), requests);
+    }
+
+    [Theory]
+    [InlineData("", 180)]
+    [InlineData(""","HTTPMaxConnsPerLoopbackClient":300""", 270)]
+    public async Task Connections_are_limited_by_the_setting_for_this_address(string loopback, int allowed)
+    {
+        using StubAgent agent = new StubAgent().Respond("GET /v1/agent/self", $$"""{"DebugConfig":{"HTTPMaxConnsPerClient":200{{loopback}} } }""");
+
+        CliRun run = await agent.Run("bench", "-connections=300");
+
+        Assert.EndsWith($"lower -connections to {allowed}\n", run.Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -46,7 +55,7 @@ public sealed class BenchCommandTests
     [Fact]
     public async Task Results_are_printed_even_if_the_chart_cannot_be_written()
     {
-        using var agent = new StubAgent { Otherwise = (200, "true") };
+        using var agent = new StubAgent { Otherwise = (200, "[]") };
 
         CliRun run = await agent.Run("bench", "-duration=100ms", "-connections=1", "-chart=/dev/null/chart.svg");
 
@@ -58,7 +67,7 @@ public sealed class BenchCommandTests
     [Fact]
     public async Task Every_pid_flag_is_used()
     {
-        using var agent = new StubAgent { Otherwise = (200, "true") };
+        using var agent = new StubAgent { Otherwise = (200, "[]") };
 
         CliRun run = await agent.Run("bench", "-duration=100ms", "-pid=99999999", $"-pid={Environment.ProcessId}");
 
@@ -68,7 +77,7 @@ public sealed class BenchCommandTests
     [Fact]
     public async Task Process_that_is_named_twice_counts_once()
     {
-        using var agent = new StubAgent { Otherwise = (200, "true") };
+        using var agent = new StubAgent { Otherwise = (200, "[]") };
         using Process server = Process.Start(new ProcessStartInfo("cat") { RedirectStandardInput = true, RedirectStandardOutput = true })!;
         // Once the process echoes a line, its memory usage is stable.
         await server.StandardInput.WriteLineAsync();
@@ -109,14 +118,13 @@ public sealed class BenchCommandTests
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         using var end = new CancellationTokenSource();
-        BenchPlan plan = PlanFor(listener, TimeSpan.FromHours(1)) with { Grace = TimeSpan.FromMinutes(1) };
-        Task<BenchResult> running = new BenchRun(plan).ExecuteAsync(static () => { }, end.Token);
+        Task<BenchTally> running = RunAsync(listener, static plan => plan, end.Token);
 
         using TcpClient client = await GetRequestsAsync(listener);
         await end.CancelAsync();
         await client.GetStream().WriteAsync(s_response);
 
-        Assert.Equal(1, (await running).Latencies.Count);
+        Assert.Equal(1, (await running).Successes);
     }
 
     [Fact]
@@ -125,8 +133,7 @@ public sealed class BenchCommandTests
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         using var end = new CancellationTokenSource();
-        BenchPlan plan = PlanFor(listener, TimeSpan.FromHours(1)) with { Grace = TimeSpan.FromMilliseconds(10) };
-        Task<BenchResult> running = new BenchRun(plan).ExecuteAsync(static () => { }, end.Token);
+        Task<BenchTally> running = RunAsync(listener, static plan => plan with { Grace = TimeSpan.FromMilliseconds(10) }, end.Token);
 
         using TcpClient client = await GetRequestsAsync(listener);
         await end.CancelAsync();
@@ -156,14 +163,12 @@ public sealed class BenchCommandTests
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
-        using var end = new CancellationTokenSource();
-        BenchPlan plan = PlanFor(listener, TimeSpan.FromHours(1)) with { Grace = TimeSpan.FromMinutes(1) };
-        Task<BenchResult> running = new BenchRun(plan).ExecuteAsync(end.Cancel, end.Token);
+        Task<BenchTally> running = RunAsync(listener, static plan => plan, new CancellationToken(canceled: true));
 
         using TcpClient client = await GetRequestsAsync(listener);
         await client.GetStream().WriteAsync(s_response);
 
-        Assert.Equal(1, (await running).Latencies.Count);
+        Assert.Equal(1, (await running).Successes);
     }
 
     [Fact]
@@ -180,16 +185,22 @@ public sealed class BenchCommandTests
     }
 
     [Theory]
-    [InlineData("-work=dance", "Unknown workload: dance (get, put or path)")]
+    [InlineData("-work=dance", "Unknown workload: dance (get, put, path, health, dns, lock, mixed, watch or clients)")]
+    [InlineData("-work=watch -rate=5", "-work=watch has no rate; set its load with -connections")]
+    [InlineData("-ramp -rate=0", "-rate must be from 1 to 10000000, not 0")]
+    [InlineData("-ramp -ramp-max=5", "-ramp-max must be from 1000 to 10000000, not 5")]
+    [InlineData("-ramp-max=5", "-ramp-max needs -ramp")]
+    [InlineData("-prefix=a/..", "-prefix must not contain \"//\", or a folder named \".\" or \"..\"")]
+    [InlineData("-work=dns -dns-addr=127.0.0.1", "-dns-addr needs -work=dns, and must be IP:PORT")]
     [InlineData("-work=path", "-path and -work=path must be used together, and the path must start with /v1/")]
     [InlineData("-connections=0", "-connections must be from 1 to 10000, not 0")]
     [InlineData("-pid=one", "-pid must be a comma-separated list of process IDs, not \"one\"")]
     [InlineData("-duration=0s", "-duration must be positive")]
-    public async Task Invalid_flags_are_rejected_before_any_request(string flag, string error)
+    public async Task Invalid_flags_are_rejected_before_any_request(string flags, string error)
     {
         using var agent = new StubAgent();
 
-        Assert.Equal(new CliRun(1, "", error + "\n"), await agent.Run("bench", flag));
+        Assert.Equal(new CliRun(1, "", error + "\n"), await agent.Run(["bench", .. flags.Split(' ')]));
         Assert.Empty(agent.Requests);
     }
 
@@ -203,9 +214,8 @@ public sealed class BenchCommandTests
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         Task serving = PauseOnceAsync(listener, TimeSpan.FromMilliseconds(500));
-        BenchPlan plan = PlanFor(listener, TimeSpan.FromSeconds(1.5)) with { Rate = 100 };
 
-        BenchResult result = await new BenchRun(plan).ExecuteAsync(static () => { }, CancellationToken.None);
+        BenchTally result = await RunAsync(listener, static plan => plan with { Duration = TimeSpan.FromSeconds(1.5), Rate = 100 }, default);
 
         await serving;
         Assert.Empty(result.Failures);
@@ -237,7 +247,7 @@ public sealed class BenchCommandTests
             var text = new StringBuilder();
             for (int i = 0; i < lengths.Length; i++)
             {
-                string body = new('x', lengths[i]);
+                string body = ((i % 3) switch { 0 => "false", 1 => "[]", _ => "[{" }).PadRight(lengths[i])[..lengths[i]];
                 string piece = lengths[i] == 0 ? "" : $"{lengths[i]:X}\r\n{body}\r\n";
                 text.Append($"HTTP/1.1 200 OK\r\nX-Consul-Index: {i}\r\n")
                     .Append(inPieces ? $"Transfer-Encoding: chunked\r\n\r\n{piece}0\r\n\r\n" : $"Content-Length: {lengths[i]}\r\n\r\n{body}");
@@ -245,22 +255,30 @@ public sealed class BenchCommandTests
 
             using var connection = new BenchConnection(new SlowStream(Encoding.ASCII.GetBytes(text.ToString()), step));
             for (int i = 0; i < lengths.Length; i++)
+            {
                 Assert.Equal(new BenchResponse(200, (ulong)i, Closes: false), connection.ReceiveAsync(default).AsTask().GetAwaiter().GetResult());
+                Assert.Equal(i % 3 < 2 && lengths[i] > 1, connection.IsBodyNegative);
+            }
         });
 
-    private static BenchPlan PlanFor(TcpListener listener, TimeSpan duration) => new()
+    private static async Task<BenchTally> RunAsync(TcpListener listener, Func<BenchPlan, BenchPlan> change, CancellationToken end)
     {
-        Title = "test",
-        Connections = 1,
-        Duration = duration,
-        Requests = static _ => ["GET / HTTP/1.1\r\nHost: a\r\n\r\n"u8.ToArray()],
-        Connect = async cancellation =>
+        using var channel = new HttpChannel(async cancellation =>
         {
             var client = new TcpClient();
             await client.ConnectAsync((IPEndPoint)listener.LocalEndpoint, cancellation);
             return client.GetStream();
-        },
-    };
+        });
+        var plan = new BenchPlan
+        {
+            Exchanges = [cancellation => channel.ExchangeAsync("GET / HTTP/1.1\r\nHost: a\r\n\r\n"u8.ToArray(), false, cancellation)],
+            Duration = TimeSpan.FromHours(1),
+            Grace = TimeSpan.FromMinutes(2),
+        };
+        var tally = new BenchTally();
+        await new BenchRun(change(plan), tally).ExecuteAsync(end);
+        return tally;
+    }
 
     /// <summary>Accepts the next connection and waits until it has sent a request.</summary>
     private static async Task<TcpClient> GetRequestsAsync(TcpListener listener)

@@ -1,0 +1,75 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text.Json;
+using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Daemon.Outbound;
+
+namespace Consul.Fast.Daemon.Cli.Bench;
+
+/// <summary>The settings of the agent under test, from <c>/v1/agent/self</c>. A limit of 0 is unlimited or not reported.</summary>
+internal sealed class BenchAgent
+{
+    private BenchAgent(JsonElement root, IPAddress? address)
+    {
+        JsonElement config = root.Field("DebugConfig");
+        Address = address;
+        Datacenter = root.Field("Config").Text("Datacenter");
+        IsServer = root.Field("Config").Flag("Server");
+        Domain = config.Text("DNSDomain");
+        DnsAddresses = [.. config.Items("DNSAddrs")
+            .Select(static url => url.Text().Split("://") is ["udp", var text] && IPEndPoint.TryParse(text, out var found) ? found : null)
+            .OfType<IPEndPoint>()];
+        RpcLimit = (long)config.Field("RPCMaxConnsPerClient").Real();
+        JsonElement loopbackLimit = config.Field("HTTPMaxConnsPerLoopbackClient");
+        bool hasLoopbackLimit = IsLocal && loopbackLimit.ValueKind == JsonValueKind.Number;
+        HttpLimit = address is null ? 0 : (long)(hasLoopbackLimit ? loopbackLimit : config.Field("HTTPMaxConnsPerClient")).Real();
+        VerifiesServerName = IsTlsSet("VerifyServerHostname");
+        UsesRpcTls = VerifiesServerName || IsTlsSet("VerifyOutgoing") || config.Flag("AutoEncryptTLS")
+            || (IsServer && (IsTlsSet("VerifyIncoming") || IsTlsSet("VerifyIncomingRPC")));
+
+        // Consul 1.12 moved these settings into a block.
+        bool IsTlsSet(string name) => config.Flag(name) || config.Field("TLS").Field("InternalRPC").Flag(name);
+    }
+
+    /// <summary>The address that this host connects to; null for a Unix socket.</summary>
+    public IPAddress? Address { get; }
+
+    public bool IsLocal => Address is null || IPAddress.IsLoopback(Address);
+
+    public string Datacenter { get; }
+
+    public bool IsServer { get; }
+
+    public string Domain { get; }
+
+    public IPEndPoint[] DnsAddresses { get; }
+
+    /// <summary>The HTTP connections that the agent accepts from this host.</summary>
+    public long HttpLimit { get; }
+
+    public long RpcLimit { get; }
+
+    public bool UsesRpcTls { get; }
+
+    public bool VerifiesServerName { get; }
+
+    /// <summary>Returns null if the agent responds, but not with its settings.</summary>
+    public static async Task<BenchAgent?> ReadAsync(BenchTarget target, bool isRequired)
+    {
+        Reply reply = await target.GetAsync("/v1/agent/self");
+        IPAddress? address = reply.Status == 200 ? await FindAddressAsync(target) : null;
+        if (reply.TryRead(root => new BenchAgent(root, address), out BenchAgent? agent, out string error)) return agent;
+        if (!isRequired && reply.Status != 0) return null;
+        string hint = reply.Status == 403 ? $" (-work={target.Flags.Work} needs agent:read)" : "";
+        throw new CallFailedException($"failed to read the agent's settings: {error}{hint}");
+    }
+
+    private static async Task<IPAddress?> FindAddressAsync(BenchTarget target)
+    {
+        if (!AgentAddress.TryRead(target.Client.Settings, out AgentAddress address, out _) || address.SocketPath is not null) return null;
+        Uri uri = address.GetUri("/");
+        using Socket socket = await Dialer.ConnectAsync(address.Dialled(uri.Host, uri.Port).Host, uri.Port, target.Interrupted);
+        IPAddress remote = ((IPEndPoint)socket.RemoteEndPoint!).Address;
+        return remote.IsIPv4MappedToIPv6 ? remote.MapToIPv4() : remote;
+    }
+}
