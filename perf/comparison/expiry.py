@@ -73,4 +73,5 @@ def section(_, programs, keys=KEYS):
         before, during, delays = zip(*(measure(leader, keys) for _ in range(ROUNDS)))
     yield ["p99 of other writes before", p99(sum(before, []))]
     yield ["p99 of other writes during the expiry", p99(sum(during, []))]
+    yield ["the slowest of them", f"{max(sum(during, [])):.1f} ms"]
     yield ["the last key is deleted after its deadline", f"{max(delays):.2f} s"]

@@ -4,6 +4,7 @@ import contextlib
 import dataclasses
 import pathlib
 import re
+import sys
 import time
 from collections.abc import Callable, Iterator, Sequence
 
@@ -98,6 +99,8 @@ def _mixed_rows(products: Sequence[Product], options: argparse.Namespace) -> Ite
         usages = _take_turns(products, flows, options)
         rate = thousands(sum(flow.per_second for flow in flows))
         yield _compare(f"{rate} mixed requests a second: cores", [usage.cores for usage in usages], "{:.2f}".format)
+        if not all(usage.outcome.is_complete for usage in usages):
+            yield ["the rate was missed: requests served", *(f"{len(u.outcome.latencies)} of {u.outcome.scheduled}" for u in usages)]
         for name, percent in (("median", 50), ("p99", 99)):
             yield [f"their latency: {name}", *(_show_latency(usage.outcome.percentile(percent)) for usage in usages)]
     memory = [sum(agent.megabytes() for agent in product.agents) for product in products]
@@ -109,6 +112,8 @@ def _lone_rows(products: Sequence[Product], options: argparse.Namespace) -> Iter
     yield _compare("no requests: share of a core", [usage.cores for usage in idle], "{:.1%}".format)
     for label, flow in (("read", READS), ("write", WRITES)):
         usages = _take_turns(products, [dataclasses.replace(flow, per_second=LONE_PER_SECOND)], options)
+        if not all(usage.outcome.is_complete for usage in usages):
+            sys.exit(f"not every lone key {label} got a response, so its cost is unknown")
         pairs = list(zip(usages, idle, strict=True))
         cpu = [(usage.cores - base.cores) / LONE_PER_SECOND for usage, base in pairs]
         yield _compare(f"a lone key {label}: CPU", cpu, lambda seconds: f"{thousands(seconds * 1e6)} µs")

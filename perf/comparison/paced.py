@@ -30,6 +30,10 @@ class Outcome:
     # In seconds and ascending, for the requests that got a response in time.
     latencies: list[float]
 
+    @property
+    def is_complete(self) -> bool:
+        return len(self.latencies) == self.scheduled
+
     def percentile(self, percent: int) -> float | None:
         """Returns None if fewer than that share of the scheduled requests got a response."""
         rank = self.scheduled * percent // 100

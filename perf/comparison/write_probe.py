@@ -43,7 +43,9 @@ def main(host, pid, token):
         begin, cpu_before = time.monotonic(), process_cpu(int(pid))
         connection.request("PUT", "/v1/kv/probe", str(begin), {"X-Consul-Token": token})
         failures += connection.getresponse().read().strip() != b"true"
-        delays.append(time.monotonic() - begin)
+        delay = time.monotonic() - begin
+        # A stall also delays the writes that were due during it.
+        delays += [delay - missed * INTERVAL for missed in range(1 + int(delay / INTERVAL))]
         most_cpu = max(most_cpu, process_cpu(int(pid)) - cpu_before)
         if select.select([sys.stdin], [], [], INTERVAL)[0]:
             break
