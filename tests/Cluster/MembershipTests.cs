@@ -22,6 +22,24 @@ public sealed class MembershipTests
         await cluster.UntilVotersAsync(leader, 4);
     });
 
+    [Theory]
+    [InlineData(null)]
+    [InlineData("-join={0}")]
+    [InlineData("-dev -datacenter=dc2 -join-wan={0}")]
+    public Task Development_agent_leaves_immediately_only_if_alone(string? otherFlags) => VirtualCluster.RunAsync(seed: 0, async cluster =>
+    {
+        ClusterAgent agent = cluster.Add("dev", "-dev");
+        await agent.StartAsync();
+        if (otherFlags is not null) await cluster.Add("other", string.Format(null, otherFlags, agent.Address).Split(' ')).StartAsync();
+        await cluster.Delay(TimeSpan.FromSeconds(1));
+
+        TimeSpan start = cluster.Elapsed;
+        await agent.LeaveAsync();
+
+        double seconds = (cluster.Elapsed - start).TotalSeconds;
+        Assert.True(otherFlags is null ? seconds < 0.5 : seconds >= 11, $"the leave took {seconds} s");
+    });
+
     [Fact]
     public Task Wiped_server_that_bootstraps_alone_cannot_join_its_old_cluster() => VirtualCluster.RunAsync(seed: 0, async cluster =>
     {

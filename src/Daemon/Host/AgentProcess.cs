@@ -366,8 +366,13 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         else PoolLog.ClientLeaves(_logger);
         await _join.DisposeAsync();
         await _local.Agent.Syncer.CloseAsync();
+        // A lone development agent has no member to notify, and no data directory in which to record the leave.
+        if (_config.Node.DevMode && IsAlone(_pools.Lan) && IsAlone(_pools.Wan)) return;
         await _role.LeaveAsync(_pools);
     }
+
+    private static bool IsAlone(LocalPool? pool) =>
+        pool is null || pool.AllMembers.All(member => member.Name == pool.Local.Name || member.Status == MemberStatus.Left);
 
     public async ValueTask DisposeAsync()
     {
