@@ -21,6 +21,24 @@ public sealed class DemoTests
         Assert.Empty((await agent.Api.Get("/v1/agent/checks")).Json.EnumerateObject());
     }
 
+    [Fact]
+    public async Task Sample_topology_has_allowed_and_denied_connections()
+    {
+        using Agent agent = await Agent.StartAsync(new AgentOptions { Server = false, Flags = ["-dev", "-demo"] });
+        Assert.Equal([("storefront", true)], await ReadTopologyAsync(agent, "api", "Downstreams"));
+        Assert.Equal([("cache", true), ("database", true), ("payments", true)], await ReadTopologyAsync(agent, "api", "Upstreams"));
+        Assert.Equal([("api", true), ("database", false)], await ReadTopologyAsync(agent, "storefront", "Upstreams"));
+    }
+
+    [Fact]
+    public async Task Lone_development_agent_responds_to_leave_and_exits_without_draining()
+    {
+        const string Config = """{"performance":{"leave_drain_time":"1h"}}""";
+        using Agent agent = await Agent.StartAsync(new AgentOptions { Server = false, Config = Config, Flags = ["-dev", "-demo"] });
+        Assert.Equal("Graceful leave complete\n", (await CommandResult.Create(["leave", $"-http-addr={agent.HttpAddress}"])).Out);
+        Assert.Equal(0, await agent.WaitForExit());
+    }
+
     [Theory]
     [InlineData("1.10")]
     [InlineData("1.21")]
@@ -58,6 +76,11 @@ public sealed class DemoTests
         Assert.Contains("-demo requires -dev", agent.Output.Text);
         Assert.False(Directory.Exists(agent.DataDir));
     }
+
+    private static async Task<IEnumerable<(string, bool)>> ReadTopologyAsync(Agent agent, string service, string direction) =>
+        (await agent.Api.Get($"/v1/internal/ui/service-topology/{service}?kind=")).Json.GetProperty(direction).EnumerateArray()
+        .Select(static peer => (peer.GetProperty("Name").GetString()!, peer.GetProperty("Intention").GetProperty("Allowed").GetBoolean()))
+        .Order();
 
     private static async Task<string[]> ReadStatusesAsync(Agent agent, string service)
     {
