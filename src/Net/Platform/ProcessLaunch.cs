@@ -23,10 +23,19 @@ public sealed record ProcessLaunch(IReadOnlyList<string> Args)
     /// <summary>Whether the process reads the stdin of this process. <see cref="Input"/> must then be null.</summary>
     public bool InheritsInput { get; init; }
 
+    /// <summary>
+    /// Whether stdin is an empty pipe that stays open until the <see cref="SpawnedProcess"/> is disposed or this process dies.
+    /// <see cref="Input"/> must then be null.
+    /// </summary>
+    public bool HoldsInputOpen { get; init; }
+
     public ProcessOutputMode Output { get; init; }
 
     /// <summary>Additional environment variables, which override the inherited ones.</summary>
     public IReadOnlyDictionary<string, string> Variables { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>The names of the environment variables that the process does not inherit.</summary>
+    public IReadOnlyList<string> OmittedVariables { get; init; } = [];
 
     internal string NotFoundError => Args[0].Contains('/', StringComparison.Ordinal)
         ? FormatError("no such file or directory") : $"exec: \"{Args[0]}\": executable file not found in $PATH";

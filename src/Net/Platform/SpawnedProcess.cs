@@ -56,6 +56,8 @@ public abstract class SpawnedProcess : IDisposable
 
     private protected abstract bool TryReap(out ProcessEnd end);
 
+    private protected void HoldInputOpen(Stream pipe) => _input = pipe;
+
     /// <summary>Writes the input and closes the pipe. Completes when all data is written or the process has closed its stdin.</summary>
     private protected async Task WriteInputAsync(Stream pipe, ReadOnlyMemory<byte> bytes)
     {

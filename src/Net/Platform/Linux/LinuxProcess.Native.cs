@@ -25,7 +25,7 @@ internal sealed unsafe partial class LinuxProcess
     private const int OpaqueSize = 512;
 
     /// <summary>The environment never changes while the agent runs, so its native form is built once and never freed.</summary>
-    private static readonly byte** NativeEnvironment = ToNative(EnvironmentWith(new Dictionary<string, string>()));
+    private static readonly byte** NativeEnvironment = ToNative(EnvironmentWith(new Dictionary<string, string>(), []));
 
     /// <summary>Opens a close-on-exec pipe. Returns false and an error message on failure.</summary>
     public static bool TryOpenPipe(out SafePipeHandle reading, out SafePipeHandle writing, out string error)
@@ -54,7 +54,8 @@ internal sealed unsafe partial class LinuxProcess
         byte* signals = stackalloc byte[OpaqueSize];
         pid = 0;
         byte** arguments = ToNative(launch.Args);
-        byte** environment = launch.Variables.Count == 0 ? NativeEnvironment : ToNative(EnvironmentWith(launch.Variables));
+        byte** environment = launch.Variables.Count == 0 && launch.OmittedVariables.Count == 0
+            ? NativeEnvironment : ToNative(EnvironmentWith(launch.Variables, launch.OmittedVariables));
         int error = FileActionsInit(actions);
         if (error == 0) error = AttributesInit(attributes);
         if (error == 0) error = Connect(actions, streams);
@@ -86,10 +87,10 @@ internal sealed unsafe partial class LinuxProcess
         return error != 0 ? error : AttributesSetFlags(attributes, SpawnSetSignalDefaults | SpawnSetSignalMask | SpawnSetGroup);
     }
 
-    private static string[] EnvironmentWith(IReadOnlyDictionary<string, string> more) =>
+    private static string[] EnvironmentWith(IReadOnlyDictionary<string, string> more, IReadOnlyList<string> omitted) =>
     [
         .. Environment.GetEnvironmentVariables().Cast<DictionaryEntry>()
-            .Where(pair => !more.ContainsKey((string)pair.Key) && !SocketRuntime.IsInternal((string)pair.Key))
+            .Where(pair => pair.Key is string name && !more.ContainsKey(name) && !omitted.Contains(name) && !SocketRuntime.IsInternal(name))
             .Select(static pair => $"{pair.Key}={pair.Value}"),
         .. more.Select(static pair => $"{pair.Key}={pair.Value}"),
     ];

@@ -27,7 +27,7 @@ internal sealed partial class LinuxProcess : SpawnedProcess
         error = launch.Validate() ?? "";
         if (error.Length > 0) return null;
         using ChildPipe input = new(PipeDirection.Out), output = new(PipeDirection.In), errors = new(PipeDirection.In);
-        if ((launch.Input is not null && !input.TryOpen(out error))
+        if (((launch.Input is not null || launch.HoldsInputOpen) && !input.TryOpen(out error))
             || (launch.Output != ProcessOutputMode.Inherited && !output.TryOpen(out error))
             || (launch.Output == ProcessOutputMode.Separate && !errors.TryOpen(out error))) return null;
         int? stdin = launch.InheritsInput ? 0 : input.ChildEnd;
@@ -45,7 +45,8 @@ internal sealed partial class LinuxProcess : SpawnedProcess
         }
 
         var process = new LinuxProcess(pid, launch.InheritsInput) { Output = output.TakeStream(), Errors = errors.TakeStream() };
-        if (launch.Input is { } bytes) _ = process.WriteInputAsync(input.TakeStream(), bytes);
+        if (launch.HoldsInputOpen) process.HoldInputOpen(input.TakeStream());
+        else if (launch.Input is { } bytes) _ = process.WriteInputAsync(input.TakeStream(), bytes);
         return process;
     }
 

@@ -28,7 +28,8 @@ internal sealed class PortableProcess : SpawnedProcess
         };
         if (_relays.Length > 0) Output = _relays[0].Reader;
         if (_relays.Length > 1) Errors = _relays[1].Reader;
-        if (!launch.InheritsInput) _ = WriteInputAsync(process.StandardInput.BaseStream, launch.Input ?? default);
+        if (launch.HoldsInputOpen) HoldInputOpen(process.StandardInput.BaseStream);
+        else if (!launch.InheritsInput) _ = WriteInputAsync(process.StandardInput.BaseStream, launch.Input ?? default);
         _exited = WaitAsync();
     }
 
@@ -115,6 +116,7 @@ internal sealed class PortableProcess : SpawnedProcess
         start.RedirectStandardInput = !launch.InheritsInput;
         start.RedirectStandardOutput = start.RedirectStandardError = launch.Output != ProcessOutputMode.Inherited;
         foreach (string name in start.Environment.Keys.Where(SocketRuntime.IsInternal).ToArray()) start.Environment.Remove(name);
+        foreach (string name in launch.OmittedVariables) start.Environment.Remove(name);
         foreach ((string name, string value) in launch.Variables) start.Environment[name] = value;
         return start;
     }
