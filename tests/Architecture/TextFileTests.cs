@@ -39,6 +39,7 @@ public sealed class TextFileTests
         ["src/Daemon/Host/ConfigWatch.cs"] = "hashes the bytes to detect changes",
         ["src/Net/Tls/PemFiles.cs"] = "hashes the bytes to detect changes",
 
+        ["src/Daemon/Cli/Demo/"] = "the output of agents, and the lines of the control port",
         ["src/Daemon/Cli/Operator/OperatorRaftRecoverCommand.cs"] = "an interactive confirmation",
         ["src/Daemon/Cli/ShellFiles.cs"] = "edits shell startup files, whose line endings belong to the shell",
         ["src/Daemon/Host/NodeIdFile.cs"] = "one ASCII word; the runtime detects a byte-order mark",

@@ -18,12 +18,15 @@ internal static class Ports
     /// <summary>
     /// Returns a port that is free for TCP and UDP. A port is not reused until the process has cycled through its whole range.
     /// </summary>
-    public static int Free()
+    public static int Free() => FreeRange(1);
+
+    /// <summary>Like <see cref="Free"/>, but returns the first of several consecutive ports.</summary>
+    public static int FreeRange(int count)
     {
         for (int attempt = 0; attempt < ShareSize; attempt++)
         {
-            int port = s_first + (Interlocked.Increment(ref s_next) % ShareSize);
-            if (CanBind(port, SocketType.Stream, ProtocolType.Tcp) && CanBind(port, SocketType.Dgram, ProtocolType.Udp)) return port;
+            int offset = (Interlocked.Add(ref s_next, count) - count) % ShareSize;
+            if (offset + count <= ShareSize && Enumerable.Range(s_first + offset, count).All(IsFree)) return s_first + offset;
         }
 
         throw new InvalidOperationException("No loopback port is free.");
@@ -46,6 +49,9 @@ internal static class Ports
 
         throw new InvalidOperationException($"More than {Shares} test processes need ports.");
     }
+
+    private static bool IsFree(int port) =>
+        CanBind(port, SocketType.Stream, ProtocolType.Tcp) && CanBind(port, SocketType.Dgram, ProtocolType.Udp);
 
     private static bool CanBind(int port, SocketType type, ProtocolType protocol)
     {

@@ -39,7 +39,7 @@ internal static class HelpText
             foreach (string name in names.Where(commands.ContainsKey)) AppendCommand(text, name, width, commands[name].Synopsis);
         }
 
-        return $"{text}\nTry \"{program} agent -dev -demo\". Run \"{program} help <command>\" for options and examples.\n";
+        return $"{text}\nTry \"{program} demo\". Run \"{program} help <command>\" for options and examples.\n";
     }
 
     private static void AppendCommand(StringBuilder text, string name, int width, string synopsis) =>

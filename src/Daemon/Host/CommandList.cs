@@ -7,6 +7,7 @@ using Consul.Fast.Daemon.Cli.ConfigEntries;
 using Consul.Fast.Daemon.Cli.Connect;
 using Consul.Fast.Daemon.Cli.Credentials;
 using Consul.Fast.Daemon.Cli.Debug;
+using Consul.Fast.Daemon.Cli.Demo;
 using Consul.Fast.Daemon.Cli.Doctor;
 using Consul.Fast.Daemon.Cli.Execution;
 using Consul.Fast.Daemon.Cli.Init;
@@ -37,6 +38,8 @@ internal static class CommandList
         new DebugCommand(),
         new AnswerDiffCommand(),
         new StateDiffCommand(),
+        new DemoCommand(),
+        .. DemoControlCommand.CreateAll(),
         new DoctorCommand(),
         new EventCommand(),
         new ExecCommand(),
