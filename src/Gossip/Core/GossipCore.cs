@@ -131,7 +131,7 @@ internal sealed partial class GossipCore
                 _swim.OnRelayedPingTimeout();
                 break;
             case TimerKind.Suspicion:
-                _swim.OnSuspicionTimeout(argument);
+                _swim.OnSuspicionTimer(argument);
                 break;
             case TimerKind.ProbeTick:
                 _swim.OnProbeTick();

@@ -227,6 +227,9 @@ internal enum WarningKind : byte
 
     /// <summary>A relayed response would exceed the size limit.</summary>
     RelayTooLarge,
+
+    /// <summary>This node leaves without a broadcast, because its name belongs to another member.</summary>
+    LeaveNotBroadcast,
 }
 
 /// <param name="Node">The node that the warning concerns. May be empty.</param>

@@ -56,10 +56,10 @@ public sealed class GossipSimulationTests
         }
     }
 
-    private static IEnumerable<ulong> Seeds()
+    internal static IEnumerable<ulong> Seeds(int defaultCount = SeedsPerShape)
     {
         if (Environment.GetEnvironmentVariable("GOSSIP_SEED") is { } one) return [ulong.Parse(one)];
-        int count = Environment.GetEnvironmentVariable("GOSSIP_SEEDS") is { } many ? int.Parse(many) : SeedsPerShape;
+        int count = Environment.GetEnvironmentVariable("GOSSIP_SEEDS") is { } many ? int.Parse(many) : defaultCount;
         return Enumerable.Range(1, count).Select(i => (ulong)i);
     }
 

@@ -11,7 +11,7 @@ namespace Consul.Fast.Simulation.Tests.Gossip;
 /// slow: their packets are repeatedly held for seconds while their timers keep running.
 /// </summary>
 /// <param name="Lifeguard">
-/// When false, suspicion timeouts are fixed, local health awareness is disabled, and suspects are not notified.
+/// When false, suspicion timeouts are fixed, local health awareness is disabled, and suspects are neither notified nor challenged.
 /// </param>
 /// <param name="SlowPercent">The percentage of slow members.</param>
 internal sealed record MeasurementPlan(int Nodes, bool Lifeguard, double SlowPercent, ulong Seed, TimeSpan Duration)
@@ -49,7 +49,8 @@ internal sealed class Measurement : ISimObserver
     {
         _plan = plan;
         SwimOptions swim = SwimOptions.ConsulLan;
-        if (!plan.Lifeguard) swim = swim with { AwarenessMax = 1, SuspicionMaxTimeoutMult = 1, NotifySuspects = false };
+        if (!plan.Lifeguard)
+            swim = swim with { AwarenessMax = 1, SuspicionMaxTimeoutMult = 1, NotifySuspects = false, ChallengeSuspects = false };
         _pool = new SimPool(plan.Seed, plan.Nodes, swim, SerfOptions.Consul, this);
     }
 

@@ -21,7 +21,10 @@ internal sealed class SimNode(SimPool pool, int index) : IGossipOutput
 
     public int Index => index;
 
-    public byte[] Name { get; } = SimPool.GetName(index);
+    public byte[] Name { get; set; } = SimPool.GetName(index);
+
+    /// <summary>The options for the node's next start.</summary>
+    public SwimOptions Swim { get; set; } = pool.Swim;
 
     public GossipAddress Address { get; private set; } = SimPool.GetAddress(index);
 
@@ -66,7 +69,7 @@ internal sealed class SimNode(SimPool pool, int index) : IGossipOutput
         HasJoined = false;
         _wakeAt = TimeSpan.MaxValue;
         GossipCoreSettings settings = new(
-            pool.Swim, pool.Serf, Name, Address, Meta, VersionVector.Consul, SimPool.Port, pool.Random.NextUInt64(), clocks);
+            Swim, pool.Serf, Name, Address, Meta, VersionVector.Consul, SimPool.Port, pool.Random.NextUInt64(), clocks);
         return Core = new GossipCore(settings, GossipCodec.Instance, pool.Policy, this);
     }
 

@@ -46,7 +46,7 @@ internal sealed class Outbox(CoreContext context)
     public void Announce(BroadcastKind kind, int slot, uint incarnation, byte[] from, Notice notice = default, bool urgent = false)
     {
         ref MemberSlot member = ref context.Members[slot];
-        if (member.Broadcast != MemberSlot.None) Drop(context.Broadcasts[member.Broadcast]);
+        Cancel(slot);
         Broadcast broadcast = context.Broadcasts.Rent();
         broadcast.Kind = kind;
         broadcast.Subject = member.Identity;
@@ -71,6 +71,13 @@ internal sealed class Outbox(CoreContext context)
         broadcast.Notice = notice;
         queue.Add(broadcast);
         PlanGossip();
+    }
+
+    /// <summary>Drops the queued message about a node, if there is one.</summary>
+    public void Cancel(int slot)
+    {
+        int handle = context.Members[slot].Broadcast;
+        if (handle != MemberSlot.None) Drop(context.Broadcasts[handle]);
     }
 
     /// <summary>

@@ -103,6 +103,12 @@ public sealed record SwimOptions
     /// <summary>Whether a probe of a suspect node includes the suspect message, so that the node can refute it immediately.</summary>
     public bool NotifySuspects { get; init; } = true;
 
+    /// <summary>
+    /// Whether this node pings a suspect itself before it considers the suspect dead. If false, it accepts any node's dead message, as
+    /// memberlist does.
+    /// </summary>
+    public bool ChallengeSuspects { get; init; } = true;
+
     /// <summary>The number of nodes that receive the queued broadcasts in each gossip round.</summary>
     public int GossipNodes { get; init; } = 3;
 

@@ -17,6 +17,14 @@ internal sealed partial class SerfCore
     {
         if (State != PoolState.Alive) return false;
         State = PoolState.Leaving;
+        if (Swim.IsNameTaken)
+        {
+            // Leave messages carry only a name, so they would remove the member that owns the name.
+            _context.Warn(WarningKind.LeaveNotBroadcast, _context.Name);
+            AddWait(WaitFor.Propagation, token, TimeSpan.Zero);
+            return true;
+        }
+
         byte[] intent = ApplyOwnLeave(_context.Name, prune: false);
         if (!AnyOtherAlive())
         {

@@ -19,6 +19,9 @@ internal sealed partial class SwimCore
             return;
         }
 
+        // This node still acks challenges after it has left, so it repeats its departure for a sender that missed it.
+        if (slot == SelfSlot && member is { IsDeadOrLeft: true, Broadcast: MemberSlot.None })
+            _outbox.Announce(BroadcastKind.Dead, slot, suspect.Incarnation, _context.Name);
         if (member.State != NodeState.Alive) return;
         if (slot == SelfSlot)
         {
@@ -34,8 +37,39 @@ internal sealed partial class SwimCore
         GrantClaim(slot);
     }
 
-    /// <summary>Handles a dead message, from this or another node, which declares a node dead or announces a graceful leave.</summary>
+    /// <summary>Handles a dead message, which declares a node dead or announces a graceful leave.</summary>
     public void OnDead(in Dead dead)
+    {
+        if (IsVoluntary(dead)) ApplyDead(dead);
+        else Verify(dead);
+    }
+
+    /// <summary>Challenges a suspect, or declares it dead once its deadline has passed without a refutation or an ack.</summary>
+    public void OnSuspicionTimer(int handle)
+    {
+        Suspicion suspicion = _suspicions[handle];
+        if (_context.Now < suspicion.Deadline)
+        {
+            Challenge(suspicion);
+            suspicion.Timer = _context.Timers.Add(suspicion.NextDue, TimerKind.Suspicion, handle);
+            return;
+        }
+
+        suspicion.Timer = TimerHeap.None;
+        ref MemberSlot member = ref _members[suspicion.Slot];
+        NodeIdentity identity = member.Identity;
+        bool isOwn = suspicion.DeclaredBy is null;
+        if (isOwn) _context.Warn(WarningKind.DeclaredFailed, identity.Name, identity.Address);
+        // A node that no other node has heard may be cut off itself. It spreads only the suspicion, because memberlist would accept its
+        // dead message without a challenge.
+        bool isCutOff = isOwn && _context.Swim.ChallengeSuspects && _lastHeardAt < member.Since;
+        Dead dead = new(member.Incarnation, identity.Name, suspicion.DeclaredBy ?? _context.Name);
+        ApplyDead(dead, isCutOff ? BroadcastKind.Suspect : BroadcastKind.Dead);
+    }
+
+    private static bool IsVoluntary(in Dead dead) => dead.From.Span.SequenceEqual(dead.Node.Span);
+
+    private void ApplyDead(in Dead dead, BroadcastKind broadcast = BroadcastKind.Dead)
     {
         int slot = _members.Find(dead.Node.Span);
         if (slot == MemberSlot.None) return;
@@ -49,27 +83,15 @@ internal sealed partial class SwimCore
             return;
         }
 
-        bool isVoluntary = dead.From.Span.SequenceEqual(dead.Node.Span);
+        bool isVoluntary = IsVoluntary(dead);
         byte[] from = isVoluntary ? member.Identity.Name : GetName(dead.From);
         NoticeKind notice = slot == SelfSlot ? NoticeKind.Departure : NoticeKind.None;
-        _outbox.Announce(BroadcastKind.Dead, slot, dead.Incarnation, from, new Notice(notice));
+        _outbox.Announce(broadcast, slot, dead.Incarnation, from, new Notice(notice));
         member.Incarnation = dead.Incarnation;
         member.State = isVoluntary ? NodeState.Left : NodeState.Dead;
         member.Since = _context.Now;
         _upper.OnLeave(slot);
         GrantClaim(slot);
-    }
-
-    /// <summary>Declares a node dead after its suspicion timed out without a refutation.</summary>
-    public void OnSuspicionTimeout(int handle)
-    {
-        Suspicion suspicion = _suspicions[handle];
-        suspicion.Timer = TimerHeap.None;
-        ref MemberSlot member = ref _members[suspicion.Slot];
-        NodeIdentity identity = member.Identity;
-        EndSuspicion(ref member);
-        _context.Warn(WarningKind.DeclaredFailed, identity.Name, identity.Address);
-        OnDead(new Dead(member.Incarnation, identity.Name, _context.Name));
     }
 
     /// <summary>Applies an unresponsive node's pending claim to a new address, if there is one.</summary>
@@ -86,7 +108,7 @@ internal sealed partial class SwimCore
     {
         Suspicion suspicion = _suspicions[member.Suspicion];
         if (!suspicion.Confirm(NodeIdentity.ComputeHash(suspect.From.Span))) return;
-        _context.Timers.Move(suspicion.Timer, suspicion.Deadline);
+        _context.Timers.Move(suspicion.Timer, suspicion.NextDue);
         _outbox.Announce(BroadcastKind.Suspect, slot, suspect.Incarnation, GetName(suspect.From));
     }
 
@@ -101,7 +123,8 @@ internal sealed partial class SwimCore
         member.Suspicion = _suspicions.Rent();
         Suspicion suspicion = _suspicions[member.Suspicion];
         suspicion.Start(slot, NodeIdentity.ComputeHash(accuser.Span), Math.Max(0, expected), _context.Now, min, max);
-        suspicion.Timer = _context.Timers.Add(suspicion.Deadline, TimerKind.Suspicion, member.Suspicion);
+        if (_context.Swim.ChallengeSuspects) suspicion.RequireChallenges(_context.Swim.ProbeTimeout, member.Identity.Hash);
+        suspicion.Timer = _context.Timers.Add(suspicion.NextDue, TimerKind.Suspicion, member.Suspicion);
     }
 
     private void EndSuspicion(ref MemberSlot member)
@@ -111,6 +134,7 @@ internal sealed partial class SwimCore
         int timer = suspicion.Timer;
         _context.Timers.Remove(ref timer);
         suspicion.Timer = timer;
+        if (suspicion.SeqNo is { } seqNo) _challenged.Remove(seqNo);
         _suspicions.Return(member.Suspicion);
         member.Suspicion = MemberSlot.None;
     }

@@ -15,6 +15,7 @@ internal sealed partial class SwimCore
         bool isListed = slot != MemberSlot.None && _members[slot].IsListed;
         bool isSelf = isListed && slot == SelfSlot;
         if (isSelf && _isLeaving) return;
+        if (isSelf && !isOwn) IsNameTaken = alive.Addr != OwnAddress;
         // Fast path for the most common case: a stale message that would change nothing.
         if (isListed && !isSelf && alive.Incarnation <= _members[slot].Incarnation && alive.Addr == _members[slot].Identity.Address) return;
         if (!IsSane(alive)) return;

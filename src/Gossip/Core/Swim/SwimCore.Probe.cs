@@ -44,9 +44,11 @@ internal sealed partial class SwimCore
     /// <param name="receivedAt">Arrival time of the datagram, used to measure the RTT.</param>
     public void OnAckResp(in AckResp ack, TimeSpan receivedAt)
     {
+        _lastHeardAt = _context.Now;
         if (_probe.Stage == ProbeStage.Idle || ack.SeqNo != _probe.SeqNo)
         {
             if (_relayed.Count > 0) OnRelayedAck(ack.SeqNo);
+            OnChallengeAck(ack.SeqNo);
             return;
         }
 
@@ -59,6 +61,7 @@ internal sealed partial class SwimCore
 
     public void OnNackResp(in NackResp nack)
     {
+        _lastHeardAt = _context.Now;
         if (_probe.Stage == ProbeStage.Idle || nack.SeqNo != _probe.SeqNo) return;
         _probe.NacksReceived = Math.Min(_probe.NacksReceived + 1, _probe.NacksExpected);
     }

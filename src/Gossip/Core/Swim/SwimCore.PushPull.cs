@@ -69,13 +69,15 @@ internal sealed partial class SwimCore
     {
         GossipAddress address = node.Addr.Port == 0 ? node.Addr.WithPort(_context.Settings.BindPort) : node.Addr;
         CheckOwnAddress(node, address);
+        if (_context.IsMyName(node.Name)) IsNameTaken = address != OwnAddress && node.State != NodeState.Left;
         switch (node.State)
         {
             case NodeState.Alive:
                 OnAlive(new Alive(node.Incarnation, node.Name, address, node.Meta, node.Vsn));
                 break;
             case NodeState.Left:
-                OnDead(new Dead(node.Incarnation, node.Name, node.Name));
+                // The node may have rejoined with a lower incarnation while the remote node was cut off.
+                Verify(new Dead(node.Incarnation, node.Name, node.Name));
                 break;
             default:
                 // Dead nodes are only suspected: the remote state may be stale and already refuted.

@@ -13,6 +13,7 @@ internal sealed partial class SwimCore
     public void OnPing(in Ping ping, GossipAddress from)
     {
         if (!IsMeant(ping.Node)) return;
+        if (!ping.Node.IsEmpty) IsNameTaken = false;
         AckResp ack = new(ping.SeqNo, _upper.AckPayload);
         bool hasPiggyback = !_outbox.IsEmpty && _outbox.Take(_context.Codec.Size(ack));
         _context.Output.BeginPacket(AddressReply(ping.Source, from, ping.SourceNode));

@@ -6,7 +6,7 @@ namespace Consul.Fast.Gossip.Core.Swim;
 
 /// <summary>
 /// Membership and failure detection (SWIM with Lifeguard). Alive, suspect and dead messages are handled in the Alive and Accusation partial
-/// files, failure detection in Probe, dissemination in Gossip, and full state sync in PushPull.
+/// files, failure detection in Probe and Challenge, dissemination in Gossip, and full state sync in PushPull.
 /// </summary>
 internal sealed partial class SwimCore
 {
@@ -43,6 +43,11 @@ internal sealed partial class SwimCore
     public uint Incarnation => _incarnation;
 
     public bool IsLeaving => _isLeaving;
+
+    /// <summary>
+    /// Whether the pool knows this node's name at another address, according to the latest alive message, push/pull or ping for the name.
+    /// </summary>
+    public bool IsNameTaken { get; private set; }
 
     public int SuspicionCount => _suspicions.Count;
 

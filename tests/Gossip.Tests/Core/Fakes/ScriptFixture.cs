@@ -71,6 +71,7 @@ internal sealed class ScriptFixture
             ProbeInterval = line.Has("probe") ? swim.ProbeInterval : TimeSpan.FromHours(1),
             PushPullInterval = line.Has("pushpull") ? swim.PushPullInterval : TimeSpan.Zero,
             GossipNodes = line.Has("gossip") ? swim.GossipNodes : 0,
+            ChallengeSuspects = line.Has("challenge"),
             AllowedNetworks = line.Has("allow") ? [new AddressRange(Address(line.Get("allow", "")), int.Parse(line.Get("bits", "24")))] : [],
         };
         if (line.Has("interval")) swim = swim with { ProbeInterval = Span(line.Get("interval", "")) };
