@@ -101,7 +101,10 @@ internal sealed class MembersRun(MemberRecords records, MemberPackets packets, M
 
     private void Add(PacketWriter packet, PushNodeState node)
     {
-        if (node.State == NodeState.Dead) packet.Add(new Dead(node.Incarnation, node.Name, _accuser));
+        // Simulated failures skip the suspicion, in which Consul.Fast would challenge the member. A member's own dead message needs no
+        // challenge, and both products treat it as a failure because no leave intent precedes it.
+        ReadOnlyMemory<byte> from = records.IsSimulated(node) ? node.Name : _accuser;
+        if (node.State == NodeState.Dead) packet.Add(new Dead(node.Incarnation, node.Name, from));
         else packet.Add(MemberRecords.ToAlive(node));
     }
 
