@@ -21,8 +21,32 @@ internal static partial class Log
     [LoggerMessage(6504, LogLevel.Information, "serf: EventMemberReap: {Name}")]
     public static partial void MemberReap(ILogger logger, string name);
 
-    [LoggerMessage(6505, LogLevel.Warning, "memberlist: {Kind}: node={Name} address={Address}")]
-    public static partial void CoreWarning(ILogger logger, string kind, string name, string address);
+    [LoggerMessage(6505, LogLevel.Warning,
+        "memberlist: Was able to connect to {Name} over TCP but UDP probes failed, network may be misconfigured: address={Address}")]
+    public static partial void DatagramsLost(ILogger logger, string name, string address);
+
+    [LoggerMessage(6525, LogLevel.Information, "memberlist: Marking {Name} as failed, suspect timeout reached: address={Address}")]
+    public static partial void DeclaredFailed(ILogger logger, string name, string address);
+
+    [LoggerMessage(6526, LogLevel.Warning,
+        "memberlist: Ignoring node {Name}, whose datacenter, segment, role or node ID does not fit this pool: address={Address}")]
+    public static partial void AliveRejected(ILogger logger, string name, string address);
+
+    [LoggerMessage(6527, LogLevel.Warning,
+        "memberlist: Ignoring node {Name}, because the node or the message's sender is outside the allowed CIDRs: address={Address}")]
+    public static partial void AddressRejected(ILogger logger, string name, string address);
+
+    [LoggerMessage(6528, LogLevel.Debug, "serf: Ignoring a response from {Name} to a query that has ended")]
+    public static partial void StrayResponse(ILogger logger, string name);
+
+    [LoggerMessage(6529, LogLevel.Warning, "serf: A broadcast queue is full, so some events, queries or intents will not be sent")]
+    public static partial void QueuePruned(ILogger logger);
+
+    [LoggerMessage(6530, LogLevel.Warning, "serf: The response to a query from {Name} is too large to be relayed: address={Address}")]
+    public static partial void RelayTooLarge(ILogger logger, string name, string address);
+
+    [LoggerMessage(6531, LogLevel.Warning, "serf: Leaving without a broadcast, because the pool knows {Name} at another address")]
+    public static partial void LeaveNotBroadcast(ILogger logger, string name);
 
     [LoggerMessage(6506, LogLevel.Information, "memberlist: Suspect {Name} has failed, no acks received: address={Address}")]
     public static partial void Suspected(ILogger logger, string name, string address);

@@ -46,8 +46,6 @@ public sealed partial class NamingTests
         "Answers", "GivenUp", "AnswerDiffCommand",
         // Terms of DNS and HTTP/2.
         "Refused", "RecursorRefused", "s_refused", "RefusedStream",
-        // Gossip warnings, which are logged by name.
-        "AddressRefused", "MergeRefused",
     ];
 
     [Fact]

@@ -54,7 +54,7 @@ internal sealed partial class GossipCore
         Enter(now);
         if (!_context.Swim.Allows(from) || !_context.Swim.Allows(message.Addr))
         {
-            _context.Warn(WarningKind.AddressRefused, message.Node, from);
+            _context.Warn(WarningKind.AddressRejected, message.Node, from);
             return;
         }
 

@@ -92,6 +92,9 @@ internal sealed partial class GossipCore
     /// <summary>Gets a member's last known coordinate. Returns false if the member was never measured.</summary>
     public bool TryGetCoordinate(int slot, out VivaldiCoordinate coordinate) => _serf.TryGetCoordinate(slot, out coordinate);
 
+    /// <inheritdoc cref="SwimCore.FindUdpUnreachable"/>
+    public IEnumerable<byte[]> FindUdpUnreachable(TimeSpan now) => _swim.FindUdpUnreachable(now);
+
     public void Start(TimeSpan now)
     {
         _context.Now = now;

@@ -208,16 +208,16 @@ internal enum WarningKind : byte
     DeclaredFailed,
 
     /// <summary>The pool's policy rejected an alive message.</summary>
-    Refused,
+    AliveRejected,
 
     /// <summary>An address is outside the allowed networks.</summary>
-    AddressRefused,
+    AddressRejected,
 
     /// <summary>The protocol versions in a node list are incompatible.</summary>
     IncompatibleVersions,
 
     /// <summary>The pool's policy rejected a merge with another pool.</summary>
-    MergeRefused,
+    MergeRejected,
 
     /// <summary>A response does not match any running query.</summary>
     StrayResponse,

@@ -189,7 +189,7 @@ public sealed class GossipNode : IGossipPool, IAsyncDisposable
         (_, int intents, int queries, int events) = core.QueueLengths;
         LamportTimes clocks = core.Clocks;
         static string Text(ulong number) => number.ToString(CultureInfo.InvariantCulture);
-        return new SortedDictionary<string, string>(StringComparer.Ordinal)
+        var statistics = new SortedDictionary<string, string>(StringComparer.Ordinal)
         {
             ["coordinate_resets"] = Text((ulong)core.CoordinateResets),
             ["encrypted"] = _options.Keyring is { IsEmpty: false } ? "true" : "false",
@@ -204,6 +204,9 @@ public sealed class GossipNode : IGossipPool, IAsyncDisposable
             ["query_queue"] = Text((ulong)queries),
             ["query_time"] = Text(clocks.Query + 1),
         };
+        string[] unreachable = [.. core.FindUdpUnreachable(_loop.Now).Select(Encoding.UTF8.GetString).Order(StringComparer.Ordinal)];
+        if (unreachable.Length > 0) statistics["udp_unreachable"] = string.Join(", ", unreachable);
+        return statistics;
     });
 
     public async ValueTask DisposeAsync()

@@ -58,7 +58,7 @@ public interface IGossipPool : IMembership
     /// <summary>UDP traffic since startup.</summary>
     DatagramStatistics Traffic => default;
 
-    /// <summary>Returns statistics under the same names as Serf's.</summary>
+    /// <summary>Returns statistics under the same names as Serf's, and <c>udp_unreachable</c> while UDP is blocked.</summary>
     Task<IReadOnlyDictionary<string, string>> StatisticsAsync();
 }
 

@@ -163,11 +163,47 @@ internal sealed partial class NodeLoop : IGossipOutput
     {
         if (warning.Kind == WarningKind.Refuted) _events.Add(new RefutedEvent());
         if (warning.Kind == WarningKind.NameConflict) ReportConflict(warning);
-        else if (warning.Kind is WarningKind.MergeRefused or WarningKind.IncompatibleVersions) return; // Logged by MergeRefused.
-        else if (warning.Kind == WarningKind.Refuted) Log.Refuted(_logger);
-        else if (!_logger.IsEnabled(LogLevel.Information)) return;
-        else if (warning.Kind == WarningKind.ProbeFailed) Log.Suspected(_logger, Text(warning.Node), warning.Address.ToString());
-        else Log.CoreWarning(_logger, warning.Kind.ToString(), Text(warning.Node), warning.Address.ToString());
+        else if (_logger.IsEnabled(LogLevel.Warning)) LogWarning(warning.Kind, Text(warning.Node), warning.Address.ToString());
+    }
+
+    private void LogWarning(WarningKind kind, string name, string address)
+    {
+        switch (kind)
+        {
+            case WarningKind.DatagramsLost:
+                Log.DatagramsLost(_logger, name, address);
+                break;
+            case WarningKind.Refuted:
+                Log.Refuted(_logger);
+                break;
+            case WarningKind.ProbeFailed:
+                Log.Suspected(_logger, name, address);
+                break;
+            case WarningKind.DeclaredFailed:
+                Log.DeclaredFailed(_logger, name, address);
+                break;
+            case WarningKind.AliveRejected:
+                Log.AliveRejected(_logger, name, address);
+                break;
+            case WarningKind.AddressRejected:
+                Log.AddressRejected(_logger, name, address);
+                break;
+            case WarningKind.StrayResponse:
+                Log.StrayResponse(_logger, name);
+                break;
+            case WarningKind.QueuePruned:
+                Log.QueuePruned(_logger);
+                break;
+            case WarningKind.RelayTooLarge:
+                Log.RelayTooLarge(_logger, name, address);
+                break;
+            case WarningKind.LeaveNotBroadcast:
+                Log.LeaveNotBroadcast(_logger, name);
+                break;
+            case WarningKind.MergeRejected or WarningKind.IncompatibleVersions:
+                // The MergeRejected output logs these, with the reason.
+                break;
+        }
     }
 
     private void ReportConflict(in Warning conflict)

@@ -23,6 +23,11 @@ internal sealed class AgentInfo(JsonElement root)
 
     public string[] RetryJoin { get; } = [.. root.Field("DebugConfig").Items("RetryJoinLAN").Select(static item => item.Text())];
 
+    /// <summary>The LAN members that respond to the agent's probes only over TCP.</summary>
+    public string[] LanUdpUnreachable { get; } = GetList(root, "serf_lan", "udp_unreachable");
+
+    public string[] WanUdpUnreachable { get; } = GetList(root, "serf_wan", "udp_unreachable");
+
     public bool JoinsWan { get; } = root.Field("DebugConfig").Items("RetryJoinWAN").Any();
 
     /// <summary>The errors of the last join, while the agent is alone in the LAN pool; otherwise empty.</summary>
@@ -75,6 +80,8 @@ internal sealed class AgentInfo(JsonElement root)
 
     private static string GetStat(JsonElement root, string group, string name) => root.Field("Stats").Field(group).Text(name);
 
-    private static string[] GetSettings(JsonElement root, string name) =>
-        GetStat(root, "configuration", name).Split(", ", StringSplitOptions.RemoveEmptyEntries);
+    private static string[] GetSettings(JsonElement root, string name) => GetList(root, "configuration", name);
+
+    private static string[] GetList(JsonElement root, string group, string name) =>
+        GetStat(root, group, name).Split(", ", StringSplitOptions.RemoveEmptyEntries);
 }

@@ -56,6 +56,7 @@ internal sealed class DoctorChecks(DoctorClient client, Diagnosis diagnosis, Rem
         }
 
         if (agent is null) return;
+        membership.CheckUdp(agent);
         await new AgentDiagnosis(client, diagnosis, remedies, _certificates).RunAsync(agent);
         await new ProxyDiagnosis(client, diagnosis).RunAsync(agent);
         new SecurityDiagnosis(diagnosis, remedies).Run(agent);

@@ -61,6 +61,22 @@ internal sealed class MembershipDiagnosis(Diagnosis diagnosis, Remedies remedies
         }
     }
 
+    /// <summary>Reports blocked UDP. The members stay alive through TCP probes, so nothing else shows the problem.</summary>
+    public void CheckUdp(AgentInfo agent)
+    {
+        Report(Areas.Membership, agent.LanUdpUnreachable, "LAN gossip port (8301 by default)");
+        Report(Areas.Federation, agent.WanUdpUnreachable, "WAN gossip port (8302 by default)");
+
+        void Report(string area, string[] members, string port)
+        {
+            if (members.Length == 0) return;
+            diagnosis.AddWarning(
+                area,
+                $"{agent.Node} reaches {NameList.Format(members)} over TCP but not over UDP, which delays membership changes and events. "
+                + $"Allow UDP in both directions on the {port}");
+        }
+    }
+
     private static bool HasNoServers(string error) => error.Contains(RpcErrors.NoServers, StringComparison.Ordinal);
 
     private void ReportNoServers(AgentInfo? agent)

@@ -21,7 +21,7 @@ internal sealed partial class SwimCore
         if (!IsSane(alive)) return;
         if (!isOwn && !_context.Policy.Admits(alive))
         {
-            _context.Warn(WarningKind.Refused, alive.Node, alive.Addr);
+            _context.Warn(WarningKind.AliveRejected, alive.Node, alive.Addr);
             return;
         }
 
@@ -112,7 +112,7 @@ internal sealed partial class SwimCore
     private bool AllowsAddress(in Alive alive)
     {
         if (_context.Swim.Allows(alive.Addr)) return true;
-        _context.Warn(WarningKind.AddressRefused, alive.Node, alive.Addr);
+        _context.Warn(WarningKind.AddressRejected, alive.Node, alive.Addr);
         return false;
     }
 

@@ -53,6 +53,7 @@ internal sealed partial class SwimCore
         ref MemberSlot member = ref _members[suspicion.Slot];
         Ping ping = PingTo(member.Identity, seqNo);
         SendPingToSuspect(member, ping);
+        if (_tcpOnly.Contains(member.Identity.Name)) OpenStreamPing(member.Identity, ping, _context.Now + suspicion.ChallengeInterval);
     }
 
     private void OnChallengeAck(uint seqNo)

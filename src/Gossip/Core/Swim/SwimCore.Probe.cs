@@ -45,7 +45,9 @@ internal sealed partial class SwimCore
     public void OnAckResp(in AckResp ack, TimeSpan receivedAt)
     {
         _lastHeardAt = _context.Now;
-        if (_probe.Stage == ProbeStage.Idle || ack.SeqNo != _probe.SeqNo)
+        bool isCurrent = _probe.Stage != ProbeStage.Idle && ack.SeqNo == _probe.SeqNo;
+        _tcpOnly.OnUdpAck(ack.SeqNo, isCurrent ? _probe.Name : null);
+        if (!isCurrent)
         {
             if (_relayed.Count > 0) OnRelayedAck(ack.SeqNo);
             OnChallengeAck(ack.SeqNo);
@@ -70,7 +72,12 @@ internal sealed partial class SwimCore
     public void OnStreamPingAck(uint seqNo)
     {
         if (_probe.Stage == ProbeStage.Indirect && seqNo == _probe.SeqNo) _probe.HasStreamAck = true;
+        else OnChallengeAck(seqNo);
     }
+
+    /// <summary>Returns the names of the live members that persistently ack probes over TCP but not over UDP.</summary>
+    public IEnumerable<byte[]> FindUdpUnreachable(TimeSpan now) => _tcpOnly.FindBlocked(now)
+        .Where(name => _members.Find(name) is var slot and not MemberSlot.None && !_members[slot].IsDeadOrLeft);
 
     /// <summary>Handles a failure to send the ping of the current probe.</summary>
     /// <param name="isLocalError">True if the error is local. It says nothing about the target, so the probe ends without a result.</param>
@@ -221,6 +228,7 @@ internal sealed partial class SwimCore
         if (_probe.HasStreamAck)
         {
             EndProbe(-1);
+            _tcpOnly.Add(_probe.Name, _probe.SeqNo, _context.Now);
             _context.Warn(WarningKind.DatagramsLost, _probe.Name, address);
             return;
         }

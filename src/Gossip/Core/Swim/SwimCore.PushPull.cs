@@ -56,7 +56,7 @@ internal sealed partial class SwimCore
 
         if (isJoin && !_context.Policy.AdmitsMerge(nodes))
         {
-            _context.Warn(WarningKind.MergeRefused, default);
+            _context.Warn(WarningKind.MergeRejected, default);
             _context.Output.MergeRejected(_context.Policy.ValidateMerge);
             return MergeResult.Rejected;
         }

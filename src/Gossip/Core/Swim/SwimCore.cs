@@ -23,6 +23,7 @@ internal sealed partial class SwimCore
     private readonly MemberTable _members;
     private readonly SuspicionPool _suspicions = new();
     private readonly AddressClaims _claims = new();
+    private readonly TcpOnlyProbes _tcpOnly;
     private Awareness _awareness;
     private uint _incarnation;
     private uint _seqNo;
@@ -34,6 +35,7 @@ internal sealed partial class SwimCore
         _outbox = outbox;
         _upper = upper;
         _members = context.Members;
+        _tcpOnly = new TcpOnlyProbes(context.Swim.ProbeInterval);
         _awareness = new Awareness(context.Swim.AwarenessMax);
     }
 
