@@ -53,6 +53,8 @@ internal sealed class LocalPool(Member self, Keyring? keyring, ForeignServerFilt
 
     public Task<JoinReport> JoinAsync(IReadOnlyList<JoinAddress> addresses, bool ignoreOld = true) => Node.JoinAsync(addresses, ignoreOld);
 
+    public Task<bool> PingAsync(Member member) => Node.PingAsync(member);
+
     public Task<bool> LeaveAsync() => Node.LeaveAsync();
 
     public Task<bool> ForceLeaveAsync(string node, bool prune) => Node.ForceLeaveAsync(node, prune);

@@ -8,4 +8,7 @@ public interface IMembership
 
     /// <summary>All members, including the local one. Each change produces a new list.</summary>
     MemberList Members { get; }
+
+    /// <summary>Returns whether a member responds at its address, regardless of its status in this view.</summary>
+    Task<bool> PingAsync(Member member) => Task.FromResult(false);
 }

@@ -104,6 +104,12 @@ public sealed class GossipNode : IGossipPool, IAsyncDisposable
         return new JoinReport(done.Count, failures);
     }
 
+    public Task<bool> PingAsync(Member member)
+    {
+        ArgumentNullException.ThrowIfNull(member);
+        return _loop.PingAsync(Encoding.UTF8.GetBytes(member.Name), new IPEndPoint(member.Address, member.Port));
+    }
+
     public async Task<bool> LeaveAsync()
     {
         if (_loop.Snapshot is { } snapshot) await snapshot.LeaveAsync();

@@ -43,6 +43,16 @@ internal sealed partial class NodeLoop
         await connection.Stream.WriteAsync(response, limit.Token);
     }
 
+    /// <summary>Returns whether the named node acks a TCP ping within the probe timeout. The ping changes no member's state.</summary>
+    public async Task<bool> PingAsync(byte[] name, IPEndPoint address)
+    {
+        // The core's sequence numbers start at 1, so the core ignores this ack.
+        const uint SeqNo = 0;
+        byte[] request = await OnLoop(() => _streamWriter.Write(new Ping(SeqNo, name, default, default)).ToArray());
+        return await RunStreamAsync(new OutgoingStream(
+            Token: 0, Command: 0, StreamKind.Ping, address, IsJoin: false, request, SeqNo, _options.Swim.ProbeTimeout, IsPullOnly: false));
+    }
+
     /// <returns>The reply, or null if the request is malformed or too many push/pulls are pending.</returns>
     private async Task<byte[]?> ServePushPullAsync(StreamMessageReader reader, IPEndPoint from)
     {
@@ -79,7 +89,8 @@ internal sealed partial class NodeLoop
     }
 
     /// <summary>Runs an outgoing stream to completion and passes the result to the core. Never throws.</summary>
-    private async Task RunStreamAsync(OutgoingStream stream)
+    /// <returns>Whether the stream succeeded.</returns>
+    private async Task<bool> RunStreamAsync(OutgoingStream stream)
     {
         string? error;
         try
@@ -97,9 +108,10 @@ internal sealed partial class NodeLoop
             error = CloseReason.FromException(exception).Text;
         }
 
-        if (_stopped) return;
-        if (error is not null) Log.StreamFailed(_logger, stream.Target, error);
-        if (error is not null && stream.Kind == StreamKind.PushPull) _inbox.Add(new LoopCall<bool>(() => Fail(stream, error)));
+        if (error is null || _stopped) return error is null;
+        Log.StreamFailed(_logger, stream.Target, error);
+        if (stream.Kind == StreamKind.PushPull) _inbox.Add(new LoopCall<bool>(() => Fail(stream, error)));
+        return false;
     }
 
     /// <returns>An error message, or null on success.</returns>

@@ -48,7 +48,8 @@ internal sealed class MemberReconciler(
     {
         if (grace is not null && await grace.ExpireAsync() is { } error) ServerLog.ReconcileFailed(logger, membership.Local.Name, error);
         foreach (string node in grace?.FindOldServers() ?? []) await DeleteNodeAsync(node, "replaced");
-        await ReconcileAsync(membership.Members.Select(static member => new ChangedMember(member, IsReap: false)), leadership);
+        IEnumerable<ChangedMember> all = membership.Members.Select(static member => new ChangedMember(member, IsReap: false));
+        await ReconcileAsync(all, mayBeStale: true, leadership);
         if (grace is not { IsActive: true }) await DeregisterUnknownAsync(leadership);
     }
 
@@ -57,13 +58,17 @@ internal sealed class MemberReconciler(
     /// the Raft configuration.
     /// </summary>
     /// <param name="leadership">Cancels the reconciliation between members.</param>
-    public async Task ReconcileAsync(IEnumerable<ChangedMember> changes, CancellationToken leadership = default)
+    public Task ReconcileAsync(IEnumerable<ChangedMember> changes, CancellationToken leadership = default) =>
+        ReconcileAsync(changes, mayBeStale: false, leadership);
+
+    /// <param name="mayBeStale">Whether the members' statuses may date from a time when this server was cut off.</param>
+    private async Task ReconcileAsync(IEnumerable<ChangedMember> changes, bool mayBeStale, CancellationToken leadership)
     {
         var updates = new NodeUpdates(leadership);
         foreach ((Member member, bool isReap) in changes)
         {
             if (member.IsServer) await updates.WaitAsync();
-            await updates.StartAsync(member.Name, member.Tag("id"), () => ReconcileMemberAsync(member, isReap));
+            await updates.StartAsync(member.Name, member.Tag("id"), () => ReconcileMemberAsync(member, isReap, mayBeStale));
             if (member.IsServer) await updates.WaitAsync();
         }
 
@@ -85,14 +90,14 @@ internal sealed class MemberReconciler(
         await updates.WaitAsync();
     }
 
-    private async ValueTask ReconcileMemberAsync(Member member, bool isReap)
+    private async ValueTask ReconcileMemberAsync(Member member, bool isReap, bool mayBeStale)
     {
         ServerTags? server = ServerTags.TryRead(member, out ServerTags tags) ? tags : null;
         if (!ShouldHandle(member, server)) return;
         long start = Stopwatch.GetTimestamp();
         if (isReap) await DeregisterAsync(member.Name, server, "reaped");
         else if (member.Status == MemberStatus.Alive) await AddAsync(member, server);
-        else if (member.Status == MemberStatus.Failed) await RegisterFailedAsync(member);
+        else if (member.Status == MemberStatus.Failed) await RegisterFailedAsync(member, mayBeStale);
         else if (member.Status == MemberStatus.Left) await DeregisterAsync(member.Name, server, "left");
         _metrics.MeasureSince("leader.reconcileMember", start);
     }
@@ -160,7 +165,7 @@ internal sealed class MemberReconciler(
         ApiVersion.AddsVersionToNodeMeta && BuildVersion.TryFind(member.Tag("build"), out string version)
             ? SortedMap<string>.Create([new(ConsulVersion.NodeMetaKey, version)]) : null;
 
-    private async ValueTask RegisterFailedAsync(Member member)
+    private async ValueTask RegisterFailedAsync(Member member, bool mayBeStale)
     {
         ClusterState state = store.Current;
         Node? node = state.FindNodeByName(member.Name);
@@ -171,6 +176,8 @@ internal sealed class MemberReconciler(
         }
 
         if (node.Address == member.Address.ToString() && HasStatus(state, member.Name, CheckStatus.Critical)) return;
+        // Raft can elect a returning server before gossip has corrected its member list.
+        if (mayBeStale && await membership.PingAsync(member)) return;
         await RegisterDeadAsync(member.Name, member.Tag("id"), member.Address.ToString());
     }
 
