@@ -1,5 +1,6 @@
 using System.Net;
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Dns.Listeners;
 using Consul.Fast.Daemon.Grpc;
 using Consul.Fast.Net.Timers;
@@ -21,7 +22,7 @@ internal sealed class DnsServer : IAsyncDisposable
 
     public DnsServer(AgentConfig config, Responder responder, TimerWheel timers, ILogger logger)
     {
-        _addresses = config.Addresses.Dns;
+        _addresses = [.. config.Addresses.GetDnsListeners()];
         _responder = responder;
         _late = new PendingQueries(responder, logger);
         _streams = new StreamListener(_late, timers, logger);

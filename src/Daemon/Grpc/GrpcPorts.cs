@@ -137,7 +137,8 @@ internal sealed class GrpcPorts(AgentConfig config, GrpcHost host, TimerWheel ti
         string key, int port, IReadOnlyList<ListenAddress> addresses, string tag, SingleProtocolServer server,
         LogLevel failureLevel = LogLevel.Warning)
     {
-        List<ListenAddress> open = [.. addresses.Where(address => TryListen(key, address, server, failureLevel))];
+        List<ListenAddress> open =
+            [.. config.Addresses.GetClientListeners(addresses).Where(address => TryListen(key, address, server, failureLevel))];
         if (open.Exists(static address => address.EndPoint is not null)) _tags.Add(new(tag, port.ToString(CultureInfo.InvariantCulture)));
         return open.Count > 0 ? port : -1;
     }

@@ -10,9 +10,9 @@ internal static class HttpSettings
     {
         Listeners =
         [
-            .. config.Addresses.Http.Select(address => Listener(address, config.Http.UnixSockets)),
+            .. config.Addresses.GetClientListeners(config.Addresses.Http).Select(address => Listener(address, config.Http.UnixSockets)),
             // As in Consul, a Unix socket never uses TLS, even if it is listed as an HTTPS address.
-            .. config.Addresses.Https.Select(address => Listener(address, config.Http.UnixSockets) with
+            .. config.Addresses.GetClientListeners(config.Addresses.Https).Select(address => Listener(address, config.Http.UnixSockets) with
             {
                 IsEncrypted = address.EndPoint is not null,
             }),

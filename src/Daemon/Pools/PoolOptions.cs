@@ -17,7 +17,7 @@ internal static class PoolOptions
     public static GossipNodeOptions Lan(AgentConfig config, Member self, ForeignServerFilter border) => new()
     {
         Name = self.Name,
-        Bind = config.Addresses.SerfLanBind,
+        Bind = config.Addresses.GetLanListener(),
         Advertise = config.Addresses.SerfLanAdvertise,
         Tags = self.Tags,
         Admission = new LanAdmission(config.Node.Name, config.Node.Id, config.Node.Datacenter, border),
@@ -32,7 +32,7 @@ internal static class PoolOptions
     public static GossipNodeOptions Wan(AgentConfig config, Member self) => new()
     {
         Name = self.Name,
-        Bind = config.Addresses.SerfWanBind!,
+        Bind = config.Addresses.GetServerListener(config.Addresses.SerfWanBind!),
         Advertise = config.Addresses.SerfWanAdvertise,
         Tags = self.Tags,
         Admission = new WanAdmission(),

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Consul.Fast.Consensus.Transport;
 using Consul.Fast.Daemon.Audit;
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Server.Grpc;
 using Consul.Fast.Net.Metrics;
@@ -77,7 +78,8 @@ internal sealed class RpcPort : IProtocolHandlers, IAsyncDisposable
     {
         try
         {
-            _acceptor = TcpAcceptor.Listen(_config.Addresses.RpcBind, _switch, _limiter, _logger, network: network);
+            _acceptor = TcpAcceptor.Listen(
+                _config.Addresses.GetServerListener(_config.Addresses.RpcBind), _switch, _limiter, _logger, network: network);
             return _acceptor.LocalEndPoint.Port;
         }
         catch (IOException exception)
