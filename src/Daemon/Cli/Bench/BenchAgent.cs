@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
@@ -20,9 +21,10 @@ internal sealed class BenchAgent
             .Select(static url => url.Text().Split("://") is ["udp", var text] && IPEndPoint.TryParse(text, out var found) ? found : null)
             .OfType<IPEndPoint>()];
         RpcLimit = (long)config.Field("RPCMaxConnsPerClient").Real();
-        JsonElement loopbackLimit = config.Field("HTTPMaxConnsPerLoopbackClient");
-        bool hasLoopbackLimit = IsLocal && loopbackLimit.ValueKind == JsonValueKind.Number;
-        HttpLimit = address is null ? 0 : (long)(hasLoopbackLimit ? loopbackLimit : config.Field("HTTPMaxConnsPerClient")).Real();
+        string loopbackLimit = root.Field("Stats").Field("limits").Text("http_max_conns_per_loopback_client");
+        HttpLimit = address is null ? 0
+            : IsLocal && long.TryParse(loopbackLimit, CultureInfo.InvariantCulture, out long limit) ? limit
+            : (long)config.Field("HTTPMaxConnsPerClient").Real();
         VerifiesServerName = IsTlsSet("VerifyServerHostname");
         UsesRpcTls = VerifiesServerName || IsTlsSet("VerifyOutgoing") || config.Flag("AutoEncryptTLS")
             || (IsServer && (IsTlsSet("VerifyIncoming") || IsTlsSet("VerifyIncomingRPC")));

@@ -28,10 +28,10 @@ public sealed class BenchCommandTests
 
     [Theory]
     [InlineData("", 180)]
-    [InlineData(""","HTTPMaxConnsPerLoopbackClient":300""", 270)]
+    [InlineData(""","Stats":{"limits":{"http_max_conns_per_loopback_client":"300"}}""", 270)]
     public async Task Connections_are_limited_by_the_setting_for_this_address(string loopback, int allowed)
     {
-        using StubAgent agent = new StubAgent().Respond("GET /v1/agent/self", $$"""{"DebugConfig":{"HTTPMaxConnsPerClient":200{{loopback}} } }""");
+        using StubAgent agent = new StubAgent().Respond("GET /v1/agent/self", $$"""{"DebugConfig":{"HTTPMaxConnsPerClient":200} {{loopback}} }""");
 
         CliRun run = await agent.Run("bench", "-connections=300");
 
