@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Security.Cryptography;
 using System.Text;
 using Consul.Fast.Daemon.Cli.Client;
 
@@ -29,7 +28,7 @@ internal sealed class BenchData
     public BenchData(BenchTarget target, string? name = null)
     {
         _target = target;
-        Name = name ?? NameStart + RandomNumberGenerator.GetHexString(12, lowercase: true);
+        Name = name ?? NameStart + Guid.NewGuid().ToString("N")[..12];
         Folder = $"{target.Flags.Prefix}{Name}/";
     }
 
