@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Consul.Fast.Net.Platform.Linux;
 using Microsoft.Win32.SafeHandles;
 
@@ -8,13 +7,6 @@ namespace Consul.Fast.Net.Platform;
 public static class PlatformTerminal
 {
     private static readonly TimeSpan s_foregroundPollInterval = TimeSpan.FromMilliseconds(250);
-
-    /// <summary>Treats a closed terminal as Ctrl-C, until the result is disposed. Under <c>nohup</c>, SIGHUP stays ignored.</summary>
-    public static IDisposable InterruptOnHangup() => PosixSignalRegistration.Create(PosixSignal.SIGHUP, static context =>
-    {
-        context.Cancel = true;
-        ProcessSignals.Interrupt();
-    });
 
     /// <summary>
     /// Returns the lines that the user types; none if stdin is not a terminal. On Linux, a background job waits until it is in the

@@ -55,8 +55,7 @@ internal sealed class DemoCommand : DemoFlagCommand
 
         DemoLayout layout = ReadLayout();
         foreach (DemoNode node in layout.Nodes) DemoPortCheck.Verify(node);
-        await using var interrupts = new Interrupts(context.Cancellation);
-        using IDisposable hangup = PlatformTerminal.InterruptOnHangup();
+        await using var interrupts = new Interrupts(ProcessSignals.ForEndOrHangup(), context.Cancellation);
         try
         {
             await RunAsync(layout, context, interrupts.Token);
