@@ -29,7 +29,10 @@ internal sealed class AgentDiagnosis(DoctorClient client, Diagnosis diagnosis, R
         foreach (string source in agent.IgnoredSources)
         {
             string message = $"{agent.Node} ignores the {source}; rename or remove it, and validate with the agent's flags and variables";
-            diagnosis.AddWarning(Areas.Settings, message, remedies.FormatLocal("agent -validate -strict"));
+            string remedy = remedies.FormatLocal("agent -validate -strict");
+            // Configuration directories often hold notes and backups, which must not fail the scripts that wait for doctor.
+            if (source.StartsWith("file ", StringComparison.Ordinal)) diagnosis.AddAdvisory(Areas.Settings, message, remedy);
+            else diagnosis.AddWarning(Areas.Settings, message, remedy);
         }
 
         foreach (string key in agent.SettingsAwaitingRestart.Where(key => !IsSuperseded(key, agent))) ReportChange(key, agent.Node);

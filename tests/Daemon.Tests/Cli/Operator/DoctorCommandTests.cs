@@ -12,6 +12,20 @@ public sealed class DoctorCommandTests
         {"CheckID":"c","Name":"port","Status":"critical","ServiceID":"api-1","ServiceName":"api","Type":"tcp","Output":"refused\nmore"}]}]
         """;
 
+    [Theory]
+    [InlineData("file /etc/consul.d/acl.conf", "ADVISORY", 0)]
+    [InlineData("environment variable CONSUL_FAST_ACL_ENABLD", "WARNING", 2)]
+    public async Task Ignored_source_is_named(string source, string severity, int exit)
+    {
+        using StubAgent agent = CreateAgent(Voter("s1"))
+            .Respond("GET /v1/agent/self", Self(stats: $$""" "configuration":{"ignored_sources":"{{source}}"} """));
+
+        CliRun run = await agent.Run("doctor", "-only=settings");
+
+        Assert.Matches($"{severity} +settings: s1 ignores the {source}", run.Out);
+        Assert.Equal(exit, run.Exit);
+    }
+
     [Fact]
     public async Task Each_server_problem_is_reported_with_its_fix()
     {
