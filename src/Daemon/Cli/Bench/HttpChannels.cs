@@ -20,8 +20,9 @@ internal sealed class HttpChannels(BenchTarget target) : IDisposable
         {
             while (_all.Count < count)
             {
-                await OpenAsync(Math.Min(Batch, count - _all.Count));
-                if (count > 1) await CheckSpareAsync();
+                HttpChannel[] added = CreateChannels(Math.Min(Batch, count - _all.Count));
+                _all.AddRange(added);
+                await (count == 1 ? added[0].OpenAsync(target.Interrupted) : OpenBatchAsync(added));
             }
         }
         catch
@@ -36,45 +37,52 @@ internal sealed class HttpChannels(BenchTarget target) : IDisposable
         foreach (HttpChannel channel in _all) channel.Dispose();
     }
 
-    private async Task OpenAsync(int count)
+    /// <summary>Sends an unmeasured read on each connection, because an agent closes a connection whose first request is late.</summary>
+    private async Task OpenBatchAsync(HttpChannel[] batch)
     {
-        for (int i = 0; i < count; i++)
-        {
-            _all.Add(new HttpChannel(target.Client.OpenAsync));
-            try
-            {
-                await _all[^1].OpenAsync(target.Interrupted);
-            }
-            catch (IOException ex) when (_all.Count > 1)
-            {
-                throw CreateLimitError(ex.Message);
-            }
-        }
+        byte[] request = target.EncodeRead(BenchTarget.GetKeyPath(target.Flags.Prefix + BenchData.NameStart));
+        await ConnectAsync(timeout =>
+            Task.WhenAll(batch.Select(each => each.ExchangeAsync(request, needsResult: false, timeout).AsTask())));
+        await CheckSpareAsync();
     }
 
     /// <summary>Tries further connections, because the limit may be unknown, and other programs may already use much of it.</summary>
     private async Task CheckSpareAsync()
     {
-        HttpChannel[] spare = [.. Enumerable.Range(0, ConnectionBudget.Spare).Select(_ => new HttpChannel(target.Client.OpenAsync))];
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(target.Interrupted);
-        timeout.CancelAfter(BenchTarget.Timeout);
+        HttpChannel[] spare = CreateChannels(ConnectionBudget.Spare);
         // The agent serves this path itself, so status 429 cannot come from a rate limit.
         byte[] request = target.Client.RequestBytes(HttpMethod.Get, "/", new QueryText());
         try
         {
-            foreach (HttpChannel channel in spare)
+            await ConnectAsync(async timeout =>
             {
-                string? rejection = await channel.ExchangeAsync(request, needsResult: false, timeout.Token);
-                if (channel.LastResponse.Status == 429) throw new IOException(rejection);
-            }
-        }
-        catch (Exception ex) when (ex is IOException or OperationCanceledException && !target.Interrupted.IsCancellationRequested)
-        {
-            throw CreateLimitError(ex is IOException ? ex.Message : "no response");
+                foreach (HttpChannel channel in spare)
+                {
+                    string? rejection = await channel.ExchangeAsync(request, needsResult: false, timeout);
+                    if (channel.LastResponse.Status == 429) throw new IOException(rejection);
+                }
+            });
         }
         finally
         {
             foreach (HttpChannel channel in spare) channel.Dispose();
+        }
+    }
+
+    private HttpChannel[] CreateChannels(int count) =>
+        [.. Enumerable.Range(0, count).Select(_ => new HttpChannel(target.Client.OpenAsync))];
+
+    private async Task ConnectAsync(Func<CancellationToken, Task> connect)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(target.Interrupted);
+        timeout.CancelAfter(BenchTarget.Timeout);
+        try
+        {
+            await connect(timeout.Token);
+        }
+        catch (Exception ex) when (ex is IOException or OperationCanceledException && !target.Interrupted.IsCancellationRequested)
+        {
+            throw CreateLimitError(ex is IOException ? ex.Message : "no response");
         }
     }
 

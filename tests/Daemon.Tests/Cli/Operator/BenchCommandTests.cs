@@ -24,6 +24,8 @@ public sealed class BenchCommandTests
         using JsonDocument report = JsonDocument.Parse(run.Out);
         long requests = report.RootElement.GetProperty("Requests").GetInt64();
         Assert.Equal(agent.Requests.Count(static request => request.Split('/') is ["GET ", "v1", "kv", _, "first"]), requests);
+        // An agent would close a connection that sends nothing while the others connect.
+        Assert.Equal(2, agent.Requests.Count(static request => request == "GET /v1/kv/bench-"));
     }
 
     [Theory]
