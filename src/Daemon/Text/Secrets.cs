@@ -37,6 +37,9 @@ internal static partial class Secrets
         return text.Contains(".query.", StringComparison.OrdinalIgnoreCase) ? QueryIdInName().Replace(text, Hidden) : text;
     }
 
+    /// <summary>Hides the words that are long enough to be a token or a key. The names of settings have shorter parts.</summary>
+    public static string RedactRandomWords(string text) => RandomWord().Replace(text, Hidden);
+
     /// <summary>Shortens a session or prepared query ID to a prefix that identifies it but grants no access. Names are unchanged.</summary>
     public static string ShortenId(string id) => Guid.TryParseExact(id, "D", out _) ? $"{id[..8]}-{Hidden}" : id;
 
@@ -81,6 +84,9 @@ internal static partial class Secrets
     /// <summary>Captures the user name only if a password follows, because a user name alone is often a token.</summary>
     [GeneratedRegex(@"://((?>[^/?#\s:]*):)?[^/?#\s]*@")]
     private static partial Regex UserInfo();
+
+    [GeneratedRegex("[A-Za-z0-9+/-]{16,}")]
+    private static partial Regex RandomWord();
 
     [GeneratedRegex(@"[?&;][^=?&;\s]+=")]
     private static partial Regex ParameterName();

@@ -107,6 +107,8 @@ public sealed class VariableTests : IDisposable
     [InlineData("-set=services.name=web", "services can only be set as a whole")]
     [InlineData("-set=encrypt:s3cret==", "key=value is expected")]
     [InlineData("ACL_INITIAL_TOKENS_AGENT=s3cret", "name:value is expected")]
+    [InlineData("HCL=encrypt = s3cretXbQJ0gPvMd9o7yrg==", "Unknown token: 1:11 IDENT <hidden>")]
+    [InlineData("HCL=acl_token \"s3cret12-3456-7890-abcd-ef1234567890\"", "key 'acl_token <hidden>' expected")]
     [InlineData("ENCRYPT_FILE=s3cret", "CONSUL_FAST_ENCRYPT_FILE: no such file or directory")]
     [InlineData("ENCRYPT_FILE=@", "CONSUL_FAST_ENCRYPT_FILE: is a directory")]
     [InlineData("ENCRYPT_FILE=@/empty", "CONSUL_FAST_ENCRYPT_FILE: the file is empty")]

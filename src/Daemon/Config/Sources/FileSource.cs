@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using Consul.Fast.Daemon.Config.Hcl;
 using Consul.Fast.Daemon.Config.Schema;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Text;
 
@@ -42,7 +43,9 @@ internal static class FileSource
         ConfigObject? raw = null;
         bool valid = TextDecoder.TryDecode(saved, out ReadOnlyMemory<byte> text, out string error)
             && TryRead(text.Span, json, out raw, out error);
-        return valid ? SourceDecoder.Decode(raw!, source) : throw new ConfigException($"failed to parse {source}: {error}");
+        if (valid) return SourceDecoder.Decode(raw!, source);
+        // A syntax error quotes the offending text, such as a token without quotes. After a reload, the API shows that error.
+        throw new ConfigException($"failed to parse {source}: {Secrets.RedactRandomWords(error)}");
     }
 
     /// <summary>Parses and decodes the HCL or JSON of a flag or a variable.</summary>
