@@ -1,3 +1,4 @@
+using System.Net;
 using System.Threading.Channels;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Gossip.Node;
@@ -54,6 +55,14 @@ internal sealed class LocalPool(Member self, Keyring? keyring, ForeignServerFilt
     public Task<JoinReport> JoinAsync(IReadOnlyList<JoinAddress> addresses, bool ignoreOld = true) => Node.JoinAsync(addresses, ignoreOld);
 
     public Task<bool> PingAsync(Member member) => Node.PingAsync(member);
+
+    public Task RefreshAsync() => Task.WhenAll(Members.Servers
+        .Where(server => server.Name != Local.Name && server.Status is MemberStatus.Alive or MemberStatus.Failed)
+        .Select(async server =>
+        {
+            // A join would wait ten seconds for a dead server.
+            if (await PingAsync(server)) await JoinAsync([new JoinAddress(new IPEndPoint(server.Address, server.Port))], ignoreOld: false);
+        }));
 
     public Task<bool> LeaveAsync() => Node.LeaveAsync();
 

@@ -11,4 +11,7 @@ public interface IMembership
 
     /// <summary>Returns whether a member responds at its address, regardless of its status in this view.</summary>
     Task<bool> PingAsync(Member member) => Task.FromResult(false);
+
+    /// <summary>Merges the member lists of the other servers that respond into this view.</summary>
+    Task RefreshAsync() => Task.CompletedTask;
 }

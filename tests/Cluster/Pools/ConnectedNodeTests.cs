@@ -25,8 +25,10 @@ public sealed class ConnectedNodeTests
         }
     });
 
-    [Fact]
-    public Task Returning_server_that_becomes_the_leader_ends_no_other_session() => VirtualCluster.RunAsync(seed: 0, async cluster =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Returning_server_that_becomes_the_leader_ends_no_other_session(bool missesJoin) => VirtualCluster.RunAsync(seed: 0, async cluster =>
     {
         ClusterAgent[] servers = await cluster.StartServersAsync(3, "-hcl=autopilot { cleanup_dead_servers = false }");
         ClusterAgent client = await cluster.StartClientAsync(servers);
@@ -37,6 +39,11 @@ public sealed class ConnectedNodeTests
         JsonElement id = (await leader.GetRaftServersAsync())[returning.Name].GetProperty("ID");
         cluster.Network.Partition(returning);
         await cluster.UntilMemberAsync(returning, client, GossipStatus.Failed);
+        if (missesJoin)
+        {
+            connected = [.. connected, await cluster.StartClientAsync([leader])];
+            await CreateSessionsAsync(cluster, connected[^1]);
+        }
 
         // Without UDP, Raft recovers long before gossip does.
         cluster.Network.LossRate = 1;

@@ -48,6 +48,7 @@ internal sealed class MemberReconciler(
     {
         if (grace is not null && await grace.ExpireAsync() is { } error) ServerLog.ReconcileFailed(logger, membership.Local.Name, error);
         foreach (string node in grace?.FindOldServers() ?? []) await DeleteNodeAsync(node, "replaced");
+        if (grace is not { IsActive: true } && MayHaveMissedJoin()) await membership.RefreshAsync();
         IEnumerable<ChangedMember> all = membership.Members.Select(static member => new ChangedMember(member, IsReap: false));
         await ReconcileAsync(all, mayBeStale: true, leadership);
         if (grace is not { IsActive: true }) await DeregisterUnknownAsync(leadership);
@@ -73,6 +74,14 @@ internal sealed class MemberReconciler(
         }
 
         await updates.WaitAsync();
+    }
+
+    /// <summary>Returns whether a healthy node is not a member here. It may have joined while this server was cut off.</summary>
+    private bool MayHaveMissedJoin()
+    {
+        MemberList members = membership.Members;
+        return store.Current.ChecksInState(CheckStatus.Passing, null).Value
+            .Any(check => check.CheckId == SerfCheckId && members.Find(check.Node) is null or { Status: MemberStatus.Left });
     }
 
     /// <summary>Deregisters the nodes of agents that are not in the pool. Autopilot removes such servers from Raft.</summary>
