@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Consul.Fast.Net;
 
 namespace Consul.Fast.Cluster.Tests;
@@ -43,7 +44,16 @@ internal static class ProcessActivity
         {
             (int busy, TimeSpan used) = (BusyThreads, Environment.CpuUsage.TotalTime);
             Thread.Sleep(QuietPeriod);
-            if (BusyThreads == busy && Environment.CpuUsage.TotalTime - used < QuietCpuTime) s_runnerThreads = busy;
+            bool isQuiet = Environment.CpuUsage.TotalTime - used < QuietCpuTime;
+            // On an overloaded machine, a thread with work may get no CPU time for the whole period.
+            if (isQuiet && CountAwakeThreads() <= 1 && BusyThreads == busy) s_runnerThreads = busy;
         }
+    }
+
+    /// <summary>Counts the threads that run or wait for a processor, including the caller.</summary>
+    private static int CountAwakeThreads()
+    {
+        using var process = Process.GetCurrentProcess();
+        return process.Threads.Cast<ProcessThread>().Count(static thread => thread.ThreadState == System.Diagnostics.ThreadState.Running);
     }
 }
