@@ -75,14 +75,16 @@ internal static class ConfigLoader
         string[] paths = [.. variables.ConfigFiles(), .. input.Files];
         List<string> skipped = [];
         var image = new ImageVariables(environment.Variables);
-        warnings.AddRange(image.Warnings);
+        (string Name, string Reason)[] ignored = [.. image.FindIgnored()];
+        warnings.AddRange(ignored.Select(static each => $"{EnvironmentSource.Describe(each.Name)}: {each.Reason}"));
         ConfigLayer[] files =
             [.. image.IsImage ? new ImageFiles(image, warnings).Read(paths, format, Skip) : FileSource.Read(paths, format, Skip)];
         List<ConfigLayer> layers = Arrange(input, files, variableValues, variables.Hcl());
         bool hasDataDir = layers.Exists(static layer => layer.Sets("data_dir"));
         if (paths.Length > 0 && files.Length == 0 && !hasDataDir && !devMode && !input.DefinitionsOnly)
             warnings.Add($"{string.Join(", ", paths)} has no configuration file. To create one for each host, run: consul-fast init -h");
-        if (image.IsImage) new ImageSettings(image, environment, warnings).AppendTo(layers, devMode);
+        var imageSettings = new ImageSettings(image, environment, warnings);
+        if (image.IsImage) imageSettings.AppendTo(layers, devMode);
         ConfigObject merged = SourceMerger.Merge(layers);
         AclBuilder.AddImpliedKeys(merged);
 
@@ -102,7 +104,8 @@ internal static class ConfigLoader
             WithoutEffect = [.. notYet, .. enterprise, .. builder.IgnoredKeys, .. UnusedInput.FindKeys(merged, layers)],
             IgnoredSources =
             [
-                .. variables.Ignored.Concat(image.Ignored).Select(EnvironmentSource.Describe),
+                .. variables.Ignored.Concat(ignored.Select(static each => each.Name)).Select(EnvironmentSource.Describe),
+                .. imageSettings.Ignored,
                 .. UnusedInput.FindFiles(skipped, merged, variables.ValueFiles).Select(static file => $"file {file}"),
             ],
         };

@@ -76,6 +76,7 @@ public sealed class ImageTests : IDisposable
 
         Assert.True(loaded.Config.Acl.Enabled);
         Assert.True(Warns(loaded, $"{_directory} does not exist"));
+        Assert.Equal("environment variable CONSUL_CONFIG_DIR", Assert.Single(loaded.Config.IgnoredSources));
         Assert.Equal(LocalConfig, Assert.Single(loaded.SecretVariables));
         Assert.Contains($"environment variable {LocalConfig} is ignored", UnusedInput.Describe(LoadOutside().Config));
     }
@@ -138,6 +139,25 @@ public sealed class ImageTests : IDisposable
         Assert.Equal(expected, loaded.Config.Node.DataDir);
         Assert.Equal(!_setup.IsOnVolume(expected), Warns(loaded, "is not on a volume"));
         Assert.Equal(warns, Warns(loaded, $"{LocalConfig} is ignored"));
+        Assert.Equal(expected is "/file" or "/consul/data", loaded.Config.IgnoredSources.Count == 1);
+    }
+
+    [Fact]
+    public void Data_directory_in_use_does_not_move_to_a_new_volume()
+    {
+        Directory.CreateDirectory($"{_root}/own/serf");
+        Write("a.hcl", $"data_dir = \"{_root}/own\"");
+        _setup.IsOnVolume = static path => path == "/consul/data";
+
+        Assert.Equal($"{_root}/own", Load().Config.Node.DataDir);
+    }
+
+    [Fact]
+    public void File_form_of_the_variable_is_reported()
+    {
+        _setup.Variables[LocalConfig + "_FILE"] = "/run/secrets/config";
+
+        Assert.Equal($"environment variable {LocalConfig}_FILE", Assert.Single(Load().Config.IgnoredSources));
     }
 
     [Fact]

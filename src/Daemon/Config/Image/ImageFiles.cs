@@ -82,8 +82,6 @@ internal sealed class ImageFiles(ImageVariables variables, List<string> warnings
         catch (Exception ex) when (ex is FileNotFoundException or DirectoryNotFoundException)
         {
             // A volume at /consul hides the default directory.
-            if (variables.Find(ImageVariables.ConfigDir) is not null)
-                warnings.Add($"{EnvironmentSource.Describe(ImageVariables.ConfigDir)}: {_directory} does not exist");
             return false;
         }
         catch (Exception ex) when (GoErrors.IsFileError(ex))

@@ -9,6 +9,9 @@ internal sealed class ImageSettings(ImageVariables variables, ConfigEnvironment 
 {
     private const string DataDirKey = "data_dir";
 
+    /// <summary>The settings that <see cref="AppendTo"/> has overruled.</summary>
+    public List<string> Ignored { get; } = [];
+
     /// <param name="layers">All other sources, in ascending order of precedence.</param>
     /// <exception cref="ConfigException">An interface has no IPv4 address.</exception>
     public void AppendTo(List<ConfigLayer> layers, bool devMode)
@@ -51,7 +54,8 @@ internal sealed class ImageSettings(ImageVariables variables, ConfigEnvironment 
         if (last is null || GetDataDirectory(last) != directory)
         {
             layers.Add(CreateLayer(selected.Origin, DataDirKey, directory));
-            if (last is not null) warnings.Add($"data_dir in {last.Origin} is ignored: using \"{directory}\" from {selected.Origin}");
+            if (last is not null) Ignored.Add($"data_dir in {last.Origin}");
+            warnings.AddRange(Ignored.Select(setting => $"{setting} is ignored: using \"{directory}\" from {selected.Origin}"));
         }
 
         bool isServer = layers.FindLast(static layer => layer.Sets("server"))?.Values["server"] is true;
@@ -61,6 +65,9 @@ internal sealed class ImageSettings(ImageVariables variables, ConfigEnvironment 
 
     /// <summary>HashiCorp's image overrides the value in files, so files for it often name a directory outside the data volume.</summary>
     private ConfigLayer SelectImplicit(ConfigLayer? configured) =>
-        configured is null || (environment.IsOnVolume(variables.DataDirectory) && !environment.IsOnVolume(GetDataDirectory(configured)))
+        configured is null || (environment.IsOnVolume(variables.DataDirectory) && IsReplaceable(GetDataDirectory(configured)))
             ? CreateLayer("the container image", DataDirKey, variables.DataDirectory) : configured;
+
+    /// <summary>Every agent creates <c>serf</c>, so a directory without it holds no state.</summary>
+    private bool IsReplaceable(string directory) => !environment.IsOnVolume(directory) && !Path.Exists(Path.Combine(directory, "serf"));
 }

@@ -14,7 +14,7 @@ internal sealed class ImageVariables(IReadOnlyDictionary<string, string> variabl
     public const string LocalConfig = Prefix + "LOCAL_CONFIG";
     public const string BindInterface = Prefix + "BIND_INTERFACE";
     public const string ClientInterface = Prefix + "CLIENT_INTERFACE";
-    public const string ConfigDir = Prefix + "CONFIG_DIR";
+    private const string ConfigDir = Prefix + "CONFIG_DIR";
 
     /// <summary>Omits the variables for the directories, which start scripts commonly use for their own purposes.</summary>
     private static readonly string[] s_imageOnly = [LocalConfig, BindInterface, ClientInterface];
@@ -28,11 +28,16 @@ internal sealed class ImageVariables(IReadOnlyDictionary<string, string> variabl
     /// <summary>The paths that <c>auto_reload_config</c> watches in addition to those that the operator names.</summary>
     public IEnumerable<string> WatchedPaths => IsImage ? [ConfigDirectory] : [];
 
-    /// <summary>The variables that are set although the agent is not in an image.</summary>
-    public IEnumerable<string> Ignored => s_imageOnly.Where(name => !IsImage && Find(name) is not null);
-
-    public IEnumerable<string> Warnings => Ignored.Select(static name =>
-        $"{EnvironmentSource.Describe(name)}: ignored outside the container images; in your own, set {EnvironmentSource.Image}=standard");
+    /// <summary>The variables that are set, but supply no settings.</summary>
+    public IEnumerable<(string Name, string Reason)> FindIgnored()
+    {
+        foreach (string name in s_imageOnly.Where(name => !IsImage && Find(name) is not null))
+            yield return (name, $"ignored outside the container images; in your own, set {EnvironmentSource.Image}=standard");
+        if (!IsImage) yield break;
+        if (Find(ConfigDir) is { } directory && !Path.Exists(directory)) yield return (ConfigDir, $"{directory} does not exist");
+        const string LocalConfigFile = LocalConfig + VariableNames.FileSuffix;
+        if (Find(LocalConfigFile) is not null) yield return (LocalConfigFile, $"ignored; use {EnvironmentSource.Prefix}HCL_FILE");
+    }
 
     public string? Find(string name) => SettingText.Unwrap(variables.GetValueOrDefault(name, "")) is { Length: > 0 } text ? text : null;
 }
