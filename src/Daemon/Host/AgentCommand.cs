@@ -201,6 +201,8 @@ internal sealed class AgentCommand : ICommand
         foreach (string warning in SettingOrigins.DescribeOverriddenEdits(running, next)) logger.ConfigWarning(warning);
         AgentConfig config = ConfigReload.Apply(running, next);
         foreach (string key in config.WaitForRestart) logger.KeyWaitsForStart(key);
+        if (config.WaitForRestart.Contains("encrypt"))
+            logger.ConfigWarning("encrypt does not replace the stored keyring of an agent that has joined; rotate keys with \"keyring\"");
         return config;
     }
 

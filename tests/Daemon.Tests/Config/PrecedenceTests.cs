@@ -109,7 +109,7 @@ public sealed class PrecedenceTests : IDisposable
     }
 
     [Theory]
-    [InlineData("CONSUL_FAST_SERVER", "yes", "failed to parse environment variable CONSUL_FAST_SERVER: invalid value \"yes\"")]
+    [InlineData("CONSUL_FAST_SERVER", "yes", "failed to parse environment variable CONSUL_FAST_SERVER: invalid value \"yes\"; use true or false")]
     [InlineData("CONSUL_FAST_PORTS__HTTP", "x", "failed to parse environment variable CONSUL_FAST_PORTS__HTTP: invalid value \"x\"")]
     [InlineData("CONSUL_FAST_SERVICES", "[{},]", "failed to parse environment variable CONSUL_FAST_SERVICES: line 1, column 5: trailing comma before \"]\"")]
     [InlineData("CONSUL_FAST_SERVICES", "web", "failed to parse environment variable CONSUL_FAST_SERVICES: a JSON object or array is expected")]

@@ -82,6 +82,17 @@ public sealed class VariableTests : IDisposable
     public void Join_flag_with_several_addresses_is_explained() =>
         Assert.StartsWith("retry_join has an entry with white space", Assert.Single(Load("-retry-join=a b").Warnings), StringComparison.Ordinal);
 
+    [Theory]
+    [InlineData("RETRY_JOIN=a;b", "must be one plain address")]
+    [InlineData("RETRY_JOIN=a:99999", "a port above 65535")]
+    [InlineData("ACL_TOKEN_FILE=@/token", "several lines, which are used as one secret")]
+    public void Value_that_cannot_work_causes_a_warning(string input, string warning)
+    {
+        File.WriteAllText($"{_folder}/token", "a\nb\n");
+
+        Assert.EndsWith(warning, Assert.Single(Load(input.Replace("@", _folder, StringComparison.Ordinal)).Warnings), StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Only_enclosing_quotes_and_line_endings_are_removed()
     {

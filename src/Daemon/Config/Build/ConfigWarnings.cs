@@ -93,11 +93,16 @@ internal static class ConfigWarnings
         foreach (string key in (ReadOnlySpan<string>)["retry_join", "retry_join_wan", "start_join", "start_join_wan"])
         {
             if (reader.Strings(key).Any(IsMalformed))
-                reader.Warnings.Add($"{key} has an entry with white space, a comma or quotes; each entry must be one plain address");
+                reader.Warnings.Add($"{key} has an entry with white space, a separator or quotes; each entry must be one plain address");
+            if (reader.Strings(key).Any(static entry => entry.Split(':') is [_, var text] && int.TryParse(text, out int port)
+                && port > IPEndPoint.MaxPort))
+            {
+                reader.Warnings.Add($"{key} has an entry with a port above 65535");
+            }
         }
 
         static bool IsMalformed(string entry) => !Secrets.HasJoinSettings(entry) && !entry.Contains("{{", StringComparison.Ordinal)
-            && entry.Split('/')[^1].Any(static c => char.IsWhiteSpace(c) || c is ',' or '"' or '\'');
+            && entry.Split('/')[^1].Any(static c => char.IsWhiteSpace(c) || c is ',' or ';' or '"' or '\'');
     }
 
     private static bool IsHostAndPort(string address) => IPEndPoint.TryParse(address, out _)

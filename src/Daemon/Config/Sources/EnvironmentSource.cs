@@ -60,7 +60,7 @@ internal sealed class EnvironmentSource(IReadOnlyDictionary<string, string> vari
     {
         if (ReadSelector("hcl") is not var (name, text, isFile)) return null;
         // A heredoc ends with a line ending, which the value has lost.
-        ConfigObject values = FileSource.ParseFragment(text + "\n", "environment.hcl");
+        ConfigObject values = FileSource.ParseFragment(text + "\n", isFile ? $"the file named by {name}" : "environment.hcl");
         return new(ConfigLayerKind.Variables, Describe(name), values) { Variable = isFile ? null : name };
     }
 
@@ -138,6 +138,8 @@ internal sealed class EnvironmentSource(IReadOnlyDictionary<string, string> vari
     {
         (string name, (SettingPath path, _, bool isFile)) = setting;
         string text = isFile ? ReadFile(name) : Find(name)!;
+        if (isFile && path is { Type: KeyType.String, Node.IsSecret: true } && text.Contains('\n', StringComparison.Ordinal))
+            warnings?.Add($"{Describe(name)}: the file has several lines, which are used as one secret");
         // Releases before 0.3.0 used the value verbatim, and an agent must not lose the data that they stored.
         if (!isFile && path.Segments is ["data_dir"] && text != variables[name] && Directory.Exists(variables[name]))
         {

@@ -38,7 +38,8 @@ internal static class SettingText
                 return number;
             case KeyType.Float when double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out double number):
                 return number;
-            case KeyType.Bool or KeyType.Int or KeyType.UInt or KeyType.Float:
+            case KeyType.Bool: throw new FormatException($"{DescribeInvalid(text, isFromFile)}; use true or false");
+            case KeyType.Int or KeyType.UInt or KeyType.Float:
                 throw new FormatException(DescribeInvalid(text, isFromFile));
         }
 
