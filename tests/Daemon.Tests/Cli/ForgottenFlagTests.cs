@@ -35,8 +35,20 @@ public sealed class ForgottenFlagTests
         await File.WriteAllTextAsync(file, """{"check":{"name":"c","ttl":"1m"}}""");
         using var agent = new StubAgent();
         Assert.Equal(
-            new CliRun(0, "", "No service is defined in the given files, so nothing was registered.\nThis command ignores checks outside a \"service\" block.\n"),
+            new CliRun(0, "", "This command ignores checks outside a \"service\" block.\nNo service is defined in the given files, so nothing was registered.\n"),
             await agent.Run("services", "register", file));
+        Directory.Delete(Path.GetDirectoryName(file)!, recursive: true);
+    }
+
+    [Theory]
+    [InlineData("""{"service":{"name":"web"},"check":{"name":"c","service_id":"web","ttl":"1m"}}""", "ignores checks outside")]
+    [InlineData("""{"Name":"web","Port":80}""", "put the fields into a \"service\" block")]
+    public async Task Definition_outside_a_service_block_is_explained(string content, string expected)
+    {
+        string file = Path.Combine(Directory.CreateTempSubdirectory("consul-fast-services-").FullName, "web.json");
+        await File.WriteAllTextAsync(file, content);
+        using var agent = new StubAgent();
+        Assert.Contains(expected, (await agent.Run("services", "register", file)).Error, StringComparison.Ordinal);
         Directory.Delete(Path.GetDirectoryName(file)!, recursive: true);
     }
 
