@@ -62,6 +62,7 @@ public sealed class BenchWorkloadTests
 
         await MeasureAllAsync(local, "-datacenter=dc2");
 
+        Assert.Contains("cannot reach the datacenter dc9", await FailAsync(local, "-datacenter=dc9"));
         // The local agent cannot report this limit.
         Assert.Contains("rpc_max_conns_per_client", await FailAsync(local, "-datacenter=dc2", "-work=clients", "-connections=28"));
         await AssertNoDataAsync(local);

@@ -66,7 +66,8 @@ internal sealed class BenchCommand : ClientCommand
     private static async Task<int> RemoveLeftoversAsync(BenchTarget target, CommandContext context)
     {
         List<(BenchData Data, bool IsRunning)> runs = await ShowAsync(context, BenchData.FindAsync(target), () => "Finding killed runs");
-        if (runs.Count == 0) context.Out.WriteLine($"Found no benchmark data under /{target.Flags.Prefix}");
+        if (runs.Count == 0)
+            context.Out.WriteLine($"Found no benchmark data under /{target.Flags.Prefix}. Use the run's own -prefix and -datacenter.");
         int exit = ExitCode.Success;
         foreach ((BenchData data, bool isRunning) in runs)
         {
@@ -82,6 +83,8 @@ internal sealed class BenchCommand : ClientCommand
     {
         // Fails for a wrong process ID before anything is written.
         _ = ProcessUsage.Measure(_flags.ProcessIds);
+        if (Path.GetDirectoryName(_flags.Chart) is { Length: > 0 } folder && !Directory.Exists(folder))
+            target.Warn($"the directory {folder} does not exist; create it before the run ends, or the chart is lost");
         var data = new BenchData(target);
         int exit = ExitCode.Error;
         try

@@ -63,6 +63,7 @@ public sealed class BenchCommandTests
 
         Assert.Equal(1, run.Exit);
         Assert.Contains("answered  ", run.Out, StringComparison.Ordinal);
+        Assert.StartsWith("Warning: the directory /dev/null does not exist", run.Error, StringComparison.Ordinal);
         Assert.Contains("/dev/null/chart.svg", run.Error, StringComparison.Ordinal);
     }
 

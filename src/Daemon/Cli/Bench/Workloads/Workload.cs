@@ -53,6 +53,12 @@ internal abstract class Workload(BenchTarget target, BenchData data) : IAsyncDis
     /// <exception cref="CallFailedException">The workload cannot run, or would do harm.</exception>
     public async Task PrepareAsync()
     {
+        if (target.Client.Settings.Datacenter is { Length: > 0 } name && await target.GetAsync("/v1/status/leader") is { Error: { } error }
+            && error.Contains(RpcErrors.NoPathToDatacenter, StringComparison.Ordinal))
+        {
+            throw new CallFailedException($"the agent cannot reach the datacenter {name}: {error}");
+        }
+
         Budget = new[] { await InspectAsync(), ConnectionBudget.ForOpenFiles() }.OfType<ConnectionBudget>()
             .MinBy(static budget => budget.Connections);
         if (Flags.Connections > Budget?.Connections)
