@@ -54,7 +54,7 @@ internal abstract class Workload(BenchTarget target, BenchData data) : IAsyncDis
     public async Task PrepareAsync()
     {
         if (target.Client.Settings.Datacenter is { Length: > 0 } name && await target.GetAsync("/v1/status/leader") is { Error: { } error }
-            && error.Contains(RpcErrors.NoPathToDatacenter, StringComparison.Ordinal))
+            && RpcErrors.IsNoPathToDatacenter(error))
         {
             throw new CallFailedException($"the agent cannot reach the datacenter {name}: {error}");
         }
