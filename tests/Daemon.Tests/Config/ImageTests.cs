@@ -139,7 +139,7 @@ public sealed class ImageTests : IDisposable
         Assert.Equal(expected, loaded.Config.Node.DataDir);
         Assert.Equal(!_setup.IsOnVolume(expected), Warns(loaded, "is not on a volume"));
         Assert.Equal(warns, Warns(loaded, $"{LocalConfig} is ignored"));
-        Assert.Equal(expected is "/file" or "/consul/data", loaded.Config.IgnoredSources.Count == 1);
+        Assert.Equal(warns ? 1 : 0, loaded.Config.IgnoredSources.Count);
     }
 
     [Fact]
