@@ -58,6 +58,33 @@ public sealed class NewerSnapshotTests : IDisposable
     }
 
     [Fact]
+    public async Task Snapshot_of_a_cluster_that_moved_back_to_Consul_is_a_migration_again()
+    {
+        string path = GetPath("moved-back.snap");
+        CliRun run = await CliRun.Create("snapshot", "verify", path);
+        Assert.Equal((2, ""), (run.Exit, run.Error));
+        Assert.Contains(Unsupported, run.Out, StringComparison.Ordinal);
+        Assert.False(await PausesPeeringsAsync());
+
+        // The same content is a backup once Consul.Fast has saved it.
+        await using TestServer server = await TestServer.StartAsync();
+        Assert.Equal(200, (await server.PutAsync("/v1/snapshot", await File.ReadAllBytesAsync(path))).Status);
+        await server.Commands.ProposeAsync(
+            new SystemMetadataRequest { Op = SystemMetadataRequest.Upsert, Entry = new(SystemMetadataEntry.ClusterId, "a") });
+        path = Path.Combine(_folder, "backup.snap");
+        await File.WriteAllBytesAsync(path, await server.Http.Client.GetByteArrayAsync("/v1/snapshot"));
+        Assert.True(await PausesPeeringsAsync());
+
+        async Task<bool> PausesPeeringsAsync()
+        {
+            using InitialSnapshot snapshot =
+                await InitialSnapshot.OpenAsync(path, _folder, maxStateLevel: null, resumesPeerings: false, CancellationToken.None);
+            Assert.True(snapshot.UsesPeering);
+            return snapshot.Warnings.Any(warning => warning.Contains("its peerings are paused", StringComparison.Ordinal));
+        }
+    }
+
+    [Fact]
     public async Task Verify_fails_if_the_CA_could_not_sign()
     {
         CliRun run = await CliRun.Create("snapshot", "verify", await SaveAwsPcaSnapshotAsync(_folder));

@@ -22,6 +22,9 @@ internal sealed class RecordDowngrade(int level, Action<object>? observer)
     private readonly DowngradeReport _report = new();
     private readonly LevelBuffer _scratch = new(LevelOmission.AllFields, level);
 
+    /// <summary>Known before the system metadata is read, because registrations precede it.</summary>
+    private bool _isSavedByConsul;
+
     /// <summary>The level of the records that were kept so far.</summary>
     public SnapshotLevel Level { get; private set; }
 
@@ -35,7 +38,7 @@ internal sealed class RecordDowngrade(int level, Action<object>? observer)
         CommandType.Kvs or CommandType.Tombstone when !UnknownFields.Find(record, s_emptyKvEntry).Any => record,
         CommandType.Index or CommandType.AclBootstrap or CommandType.ChunkingState => record,
         // These records need more than the removal of fields.
-        CommandType.Register => Convert(record, "registrations", RegisterRequestCodec.Read, RegisterRequestCodec.Write, Restrict),
+        CommandType.Register => ConvertRegistration(record),
         CommandType.PreparedQuery => Convert(record, "prepared queries", PreparedQueryCodec.Read, PreparedQueryCodec.Write, Restrict),
         CommandType.Intention => Convert(record, "legacy intentions", IntentionCodec.Read, IntentionCodec.Write, Restrict),
         CommandType.ConfigEntry => ConvertConfigEntry(record),
@@ -88,11 +91,20 @@ internal sealed class RecordDowngrade(int level, Action<object>? observer)
         return record;
     }
 
+    private ReadOnlySpan<byte> ConvertRegistration(ReadOnlySpan<byte> record)
+    {
+        _isSavedByConsul = _isSavedByConsul || NewerRecords.IsRegistrationOfConsul(record);
+        return Convert(record, "registrations", RegisterRequestCodec.Read, RegisterRequestCodec.Write, Restrict);
+    }
+
     private ReadOnlySpan<byte> ConvertMetadata(ReadOnlySpan<byte> record)
     {
         var reader = new MsgPackReader(record);
         string key = SystemMetadataEntryCodec.Read(ref reader).Key.ToLowerInvariant();
         if (!reader.Failed && key is SystemMetadataEntry.StateLevel or SystemMetadataEntry.RestoreGrace) return default;
+        // After a move back, Consul retains these entries without using them. They would make its snapshots count as our own backups.
+        if (!reader.Failed && _isSavedByConsul && key is SystemMetadataEntry.ClusterId or SystemMetadataEntry.PeeringsPausedThrough)
+            return default;
         if (!reader.Failed && key is SystemMetadataEntry.VirtualIps or SystemMetadataEntry.GatewayVirtualIps)
         {
             // Consul sets these switches in every cluster. They can be dropped, because the leader sets them again at the first need.

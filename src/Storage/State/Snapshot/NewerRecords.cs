@@ -22,6 +22,12 @@ internal sealed class NewerRecords
     public IReadOnlyList<string> Skipped => [.. _skipped.Select(static kind =>
         kind.Key.Replace("{count}", kind.Value.ToString(CultureInfo.InvariantCulture), StringComparison.Ordinal))];
 
+    /// <summary>
+    /// Returns whether Consul 1.13 or later encoded a registration. It writes an empty peer name, which every release of Consul.Fast omits.
+    /// </summary>
+    public static bool IsRegistrationOfConsul(ReadOnlySpan<byte> encoded) =>
+        TryFind(encoded, "PeerName"u8, out MsgPackReader peer) && peer.ReadBytesInPlace(out _).IsEmpty && !peer.Failed;
+
     /// <summary>Skips a record of an unknown type, if that is safe.</summary>
     /// <returns>The reason the record cannot be skipped, or null.</returns>
     public string? TrySkip(CommandType type, ReadOnlySpan<byte> encoded)
