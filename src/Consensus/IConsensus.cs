@@ -29,8 +29,9 @@ public interface IConsensus
     ValueTask<string?> VerifyLeaderAsync(CancellationToken cancellation = default);
 
     /// <summary>
-    /// Transfers leadership to another voter, by default the most up-to-date voter. Until the transfer completes or an election timeout
-    /// elapses, all writes are rejected with <see cref="RaftErrors.TransferInProgress"/>.
+    /// Transfers leadership to another voter, by default the first that responds and has the whole log. New proposals are held meanwhile.
+    /// After a transfer they fail with <see cref="RaftErrors.NotLeader"/>, which means that they were never logged. If the transfer fails,
+    /// after two election timeouts at most, they are appended in order.
     /// </summary>
     /// <returns>Null once this server is no longer the leader, otherwise the error message.</returns>
     ValueTask<string?> TransferLeadershipAsync(string? serverId = null, CancellationToken cancellation = default);

@@ -90,6 +90,12 @@ internal static partial class Log
     [LoggerMessage(3028, LogLevel.Warning, "local state is not in the leader's log, waiting for the leader's snapshot: leader={Leader}")]
     public static partial void Diverged(ILogger logger, string leader);
 
+    [LoggerMessage(3029, LogLevel.Warning, "disk is far slower than the followers' disks, transferring leadership: latency={Latency}ms")]
+    public static partial void DiskSlow(ILogger logger, ulong latency);
+
+    [LoggerMessage(3030, LogLevel.Error, "heartbeats reach a quorum but log entries do not, stepping down; check the network's MTU")]
+    public static partial void ReplicationBlocked(ILogger logger);
+
     [LoggerMessage(3018, LogLevel.Information, "recovered from peers.json: index={Index} servers={Servers}")]
     public static partial void PeersRecovered(ILogger logger, ulong index, string servers);
 

@@ -49,6 +49,12 @@ internal sealed class Peer(RaftServer server, ulong nextIndex, TimeSpan now)
     /// <summary>True if the peer's history has diverged, so that not even the full log has a matching entry.</summary>
     public bool NeedsSnapshot { get; set; }
 
+    /// <summary>Set from the start of a snapshot transfer until the peer has also received the entries after that snapshot.</summary>
+    public CatchUpStart? CatchUp { get; set; }
+
+    /// <summary>Since when append requests have been sent without any sign that they arrive; null if there are none.</summary>
+    public TimeSpan? UndeliveredSince { get; private set; }
+
     public int Failures { get; private set; }
 
     public TimeSpan PausedUntil { get; private set; }
@@ -70,6 +76,7 @@ internal sealed class Peer(RaftServer server, ulong nextIndex, TimeSpan now)
 
     public void Begin(AppendRequest request)
     {
+        UndeliveredSince ??= request.SentAt;
         Inflight++;
         InflightBytes += request.Size;
     }
@@ -79,6 +86,20 @@ internal sealed class Peer(RaftServer server, ulong nextIndex, TimeSpan now)
         // A server that was removed and added again may still reply to earlier requests.
         Inflight = Math.Max(0, Inflight - 1);
         InflightBytes = Inflight == 0 ? 0 : Math.Max(0, InflightBytes - request.Size);
+    }
+
+    public void BeginSnapshot(CatchUpStart start) => (SnapshotInflight, CatchUp, UndeliveredSince) = (true, start, null);
+
+    public void ResetDelivery(TimeSpan now) => UndeliveredSince = Inflight > 0 && !SnapshotInflight ? now : null;
+
+    /// <summary>Records the reply to a heartbeat. A peer that was unreachable gets its entries without waiting for the backoff.</summary>
+    /// <param name="lastLog">The peer's last index. If it covers unacknowledged entries, they only wait for the peer's disk.</param>
+    public void EndHeartbeat(TimeSpan now, ulong lastLog)
+    {
+        bool hasReturned = HeartbeatFailures > 0;
+        (HeartbeatInflight, HeartbeatFailures) = (false, 0);
+        if (hasReturned) Recover();
+        if (hasReturned || lastLog > (Pipelining ? MatchIndex : NextIndex - 1)) ResetDelivery(now);
     }
 
     public void Contact(TimeSpan sentAt)
@@ -109,8 +130,13 @@ internal sealed class Peer(RaftServer server, ulong nextIndex, TimeSpan now)
         PausedUntil = TimeSpan.Zero;
         HeartbeatFailures = 0;
         HeartbeatAt = now;
+        ResetDelivery(now);
     }
 
     /// <summary>Returns the backoff after n consecutive failures: 10 ms twice, then doubling up to 10.24 s.</summary>
     public static TimeSpan Backoff(int failures) => BackoffBase * (1 << Math.Max(0, Math.Min(failures, BackoffCap) - 2));
 }
+
+/// <summary>The last entry of the snapshot from which a peer catches up.</summary>
+/// <param name="AppendedBytes">How much the leader had appended when it began to send the snapshot.</param>
+internal readonly record struct CatchUpStart(ulong Index, ulong Term, long AppendedBytes);

@@ -74,7 +74,7 @@ internal sealed partial class RaftCore
     {
         if (!MayCampaign) return;
         if (IsSoleVoter) Campaign(now, transfer: false);
-        else if (!IsDiskStalled(now) && IsUpToDate(LastIndex, LastTerm)) BeginPreVote(now);
+        else if (now >= _abstainUntil && !IsDiskStalled(now) && IsUpToDate(LastIndex, LastTerm)) BeginPreVote(now);
     }
 
     private void OnCandidateTimeout(TimeSpan now)

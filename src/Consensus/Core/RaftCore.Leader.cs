@@ -95,6 +95,7 @@ internal sealed partial class RaftCore
         Leader = _settings.ServerAddress;
         _termStart = LastIndex + 1;
         _leaseAt = now + _settings.Timings.LeaderLease;
+        ResetHealth();
         SyncPeers(now);
         AppendOwn(now, EntryType.Noop, default, default, null);
     }
@@ -105,6 +106,7 @@ internal sealed partial class RaftCore
         _isLoneEntry = CommitIndex == LastIndex && now - _committedAt > CommitNoticeDelay;
         LogEntry entry = new(LastIndex + 1, Term, type, data, extensions, Epoch + now);
         _log.Append(entry, configuration);
+        _appendedBytes += EntryRing.GetSize(entry);
         return entry.Index;
     }
 

@@ -48,6 +48,7 @@ internal sealed partial class RaftCore
 
         if (!response.Success)
         {
+            peer.CatchUp = null;
             peer.Fail(now, request.SentAt);
             return;
         }
@@ -88,6 +89,7 @@ internal sealed partial class RaftCore
                 break;
             case InstallSnapshotRequest snapshot:
                 peer.SnapshotInflight = false;
+                peer.CatchUp = null;
                 peer.Fail(now, snapshot.SentAt);
                 break;
             case TimeoutNowRequest when _transferTo == peerId:
@@ -106,8 +108,7 @@ internal sealed partial class RaftCore
 
     private void OnHeartbeatResponse(TimeSpan now, Peer peer, AppendRequest request, AppendResponse response)
     {
-        peer.HeartbeatInflight = false;
-        peer.HeartbeatFailures = 0;
+        peer.EndHeartbeat(now, response.LastLog);
         if (response.Success) OnRoundConfirmed(now, peer, request.Round);
         else if (IsVerifying) BecomeFollower(now, Term);
     }
@@ -115,6 +116,7 @@ internal sealed partial class RaftCore
     private void OnEntriesResponse(TimeSpan now, Peer peer, AppendRequest request, AppendResponse response)
     {
         peer.End(request);
+        peer.ResetDelivery(now);
         if (response.Success)
         {
             peer.Recover();
@@ -123,6 +125,7 @@ internal sealed partial class RaftCore
             peer.MatchIndex = Math.Max(peer.MatchIndex, request.LastIndex);
             peer.NextIndex = Math.Max(peer.NextIndex, request.LastIndex + 1);
             peer.Pipelining = true;
+            if (peer.MatchIndex >= request.LeaderCommit) peer.CatchUp = null;
             AdvanceCommit(now);
             return;
         }
@@ -161,7 +164,7 @@ internal sealed partial class RaftCore
     {
         if (_peers.Count == 0) return null;
         TimeSpan? next = IsSoleVoter ? null : _leaseAt;
-        if (NextTransferDeadline() is { } transfer) next = Earlier(next, transfer);
+        if (IsTransferring) next = Earlier(next, _transferUntil);
         ulong last = Sendable;
         foreach (Peer peer in _peers)
         {
@@ -183,6 +186,7 @@ internal sealed partial class RaftCore
 
         if (!IsSoleVoter && _peers.Count > 0 && now >= _leaseAt) CheckLease(now);
         if (Role == RaftRole.Leader) TickTransfer(now);
+        if (Role == RaftRole.Leader) CheckHealth(now);
     }
 
     private void CheckLease(TimeSpan now)
@@ -282,7 +286,7 @@ internal sealed partial class RaftCore
         ulong prev = peer.NextIndex - 1;
         ulong prevTerm = 0;
         bool needsSnapshot = peer.NeedsSnapshot && SnapshotIndex > 0;
-        if (needsSnapshot || peer.NextIndex < FirstIndex || (prev > 0 && !_log.TryTermAt(prev, out prevTerm)))
+        if (needsSnapshot || peer.NextIndex < FirstIndex || (prev > 0 && !TryGetPreviousTerm(peer, prev, out prevTerm)))
         {
             SendSnapshot(now, peer);
             return;
@@ -297,7 +301,7 @@ internal sealed partial class RaftCore
 
     private void SendSnapshot(TimeSpan now, Peer peer)
     {
-        peer.SnapshotInflight = true;
+        peer.BeginSnapshot(new CatchUpStart(SnapshotIndex, SnapshotTerm, _appendedBytes));
         InstallSnapshotRequest request = new(Term, Leader, SnapshotIndex, SnapshotTerm, SnapshotConfiguration, now);
         _output.Requests.Add(new PeerRequest(peer.Server, request));
     }

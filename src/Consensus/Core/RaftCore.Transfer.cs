@@ -1,28 +1,28 @@
 namespace Consul.Fast.Consensus.Core;
 
-/// <summary>Leadership transfer, on request or when the local disk stalls.</summary>
+/// <summary>
+/// Leadership transfer. The leader stops appending, waits until a successor has the whole log and that log is committed, and then sends
+/// TimeoutNow. The wait and the successor's election each get one election timeout.
+/// </summary>
 internal sealed partial class RaftCore
 {
-    /// <summary>Disk stalls shorter than this never trigger a transfer, however short the timeouts are.</summary>
-    private static readonly TimeSpan StallFloor = TimeSpan.FromMilliseconds(500);
-
+    /// <summary>The successor; null until one is chosen.</summary>
     private string? _transferTo;
     private bool _timeoutNowSent;
+    private TimeSpan _transferSince;
     private TimeSpan _transferUntil;
 
     /// <summary>True during a leadership transfer, when no entries are appended.</summary>
-    public bool IsTransferring => _transferTo is not null;
+    public bool IsTransferring { get; private set; }
 
     /// <summary>
     /// The error from the last transfer, or null. Relevant if the transfer has ended and this server is still the leader.
     /// </summary>
     public string? TransferError { get; private set; }
 
-    private TimeSpan StallLimit => _settings.Timings.Election > StallFloor ? _settings.Timings.Election : StallFloor;
-
     /// <summary>
-    /// Starts a leadership transfer to the given server, or to the most up-to-date voter. The transfer ends when this server loses
-    /// leadership, or fails with <see cref="TransferError"/> after an election timeout.
+    /// Starts a leadership transfer to the given server, or to the first voter that responds and has the whole log. The transfer ends when
+    /// this server loses leadership, or fails with <see cref="TransferError"/>.
     /// </summary>
     /// <returns>Null if the transfer started, otherwise the error message.</returns>
     public string? TransferLeadership(TimeSpan now, string? serverId)
@@ -30,13 +30,10 @@ internal sealed partial class RaftCore
         if (Role != RaftRole.Leader) return RaftErrors.NotLeader;
         if (IsTransferring) return RaftErrors.TransferInProgress;
         if (serverId == _settings.ServerId) return "cannot transfer leadership to itself";
-        Peer? target = serverId is null ? MostUpToDate() : FindPeer(serverId);
+        Peer? target = serverId is null ? _peers.Find(static peer => peer is { IsVoter: true, HeartbeatFailures: 0 }) : FindPeer(serverId);
         if (target is null) return serverId is null ? "cannot find peer" : $"cannot find replication state for {serverId}";
         if (!target.IsVoter) return RaftErrors.NotVoter;
-        _transferTo = target.Server.Id;
-        _timeoutNowSent = false;
-        _transferUntil = now + _settings.Timings.Election;
-        TransferError = null;
+        BeginTransfer(now, serverId);
         return null;
     }
 
@@ -48,26 +45,35 @@ internal sealed partial class RaftCore
         if (MayCampaign && !IsDiskStalled(now) && IsUpToDate(LastIndex, LastTerm)) Campaign(now, transfer: true);
     }
 
-    /// <summary>Returns true if a write has been in flight for so long that operations that need the disk should not be started.</summary>
-    private bool IsDiskStalled(TimeSpan now) => _log.OldestWriteDue is { } since && now - since >= StallLimit / 2;
-
-    private Peer? MostUpToDate()
+    private void BeginTransfer(TimeSpan now, string? serverId)
     {
-        Peer? best = null;
-        foreach (Peer peer in _peers)
-        {
-            if (!peer.IsVoter) continue;
-            if (best is null || (peer.MatchIndex, peer.LastContact).CompareTo((best.MatchIndex, best.LastContact)) > 0) best = peer;
-        }
-
-        return best;
+        (IsTransferring, TransferError) = (true, null);
+        (_transferTo, _timeoutNowSent) = (serverId, false);
+        (_transferSince, _transferUntil) = (now, now + _settings.Timings.Election);
+        foreach (Peer peer in _peers) peer.IdleAt = now;
     }
 
-    /// <summary>Sends TimeoutNow to the target as soon as it has caught up.</summary>
-    private void AdvanceTransfer()
+    /// <summary>Requires a reply from after the start of the transfer, because a voter that has just failed still looks current.</summary>
+    private string? FindSuccessor()
     {
-        if (_transferTo is null || _timeoutNowSent || FindPeer(_transferTo) is not { } target || target.MatchIndex < LastIndex) return;
+        foreach (Peer peer in _peers)
+        {
+            if (peer is { IsVoter: true, Pipelining: true } && peer.MatchIndex >= LastIndex && peer.LastContact >= _transferSince)
+                return peer.Server.Id;
+        }
+
+        return null;
+    }
+
+    private void AdvanceTransfer(TimeSpan now)
+    {
+        if (!IsTransferring || _timeoutNowSent) return;
+        _transferTo ??= FindSuccessor();
+        if (_transferTo is null || FindPeer(_transferTo) is not { } target || target.MatchIndex < LastIndex) return;
+        // Proposals that are not committed when this server steps down fail with an unknown outcome.
+        if (CommitIndex < LastIndex && now < _transferUntil && !IsStalledAlone(now)) return;
         _timeoutNowSent = true;
+        _transferUntil = now + _settings.Timings.Election;
         _output.Requests.Add(new PeerRequest(target.Server, new TimeoutNowRequest(Term)));
     }
 
@@ -75,31 +81,15 @@ internal sealed partial class RaftCore
     {
         EndTransfer();
         TransferError = error;
-        // A leader with a stalled disk is no better than no leader.
-        if (MustHandOver(now)) BecomeFollower(now, Term);
+        // The other voters can replace a stalled leader in an ordinary election.
+        if (IsStalledAlone(now)) BecomeFollower(now, Term);
     }
 
-    private void EndTransfer() => _transferTo = null;
-
-    /// <summary>Returns true if a disk write has stalled and another voter could be the leader.</summary>
-    private bool MustHandOver(TimeSpan now) => !IsSoleVoter && _log.OldestWriteDue is { } since && now - since >= StallLimit;
-
-    private TimeSpan? NextTransferDeadline()
-    {
-        if (IsTransferring) return _transferUntil;
-        return IsSoleVoter || _log.OldestWriteDue is not { } since ? null : since + StallLimit;
-    }
+    private void EndTransfer() => (IsTransferring, _transferTo) = (false, null);
 
     private void TickTransfer(TimeSpan now)
     {
-        if (IsTransferring)
-        {
-            if (now >= _transferUntil) FailTransfer(now, "leadership transfer timeout");
-            return;
-        }
-
-        if (!MustHandOver(now)) return;
-        Notice(RaftNoticeKind.DiskHangs);
-        if (TransferLeadership(now, null) is { } error) FailTransfer(now, error);
+        AdvanceTransfer(now);
+        if (IsTransferring && now >= _transferUntil) FailTransfer(now, "leadership transfer timeout");
     }
 }

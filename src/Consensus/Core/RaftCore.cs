@@ -209,8 +209,9 @@ internal sealed partial class RaftCore
     {
         if (Role == RaftRole.Leader)
         {
+            CompareDisks(now);
             Replicate(now);
-            AdvanceTransfer();
+            AdvanceTransfer(now);
         }
 
         _log.TakeWrite(now);

@@ -22,6 +22,12 @@ internal enum RaftNoticeKind
     /// <summary>The leader is transferring leadership because its disk has stalled.</summary>
     DiskHangs,
 
+    /// <summary>The leader is transferring leadership because its disk is slow. The number is the latency in milliseconds.</summary>
+    DiskSlow,
+
+    /// <summary>The leader stepped down because its heartbeats reach a quorum, but its entries do not.</summary>
+    ReplicationBlocked,
+
     PeerAdded,
 
     /// <summary>A peer was removed. The number is the last index to replicate to it.</summary>

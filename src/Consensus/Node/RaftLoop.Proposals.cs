@@ -9,12 +9,15 @@ internal sealed partial class RaftLoop
     private StopItem? _stop;
     private TransferItem? _transfer;
 
+    private bool HoldsProposals => _restoring || _core.IsTransferring;
+
     private void Propose(Proposal proposal)
     {
+        // A hold may have ended earlier in this round, and this proposal must not overtake the held proposals.
+        RetryParked();
         if (_stop is not null) Finish(proposal, RaftErrors.Shutdown);
         else if (_core.Role != RaftRole.Leader) Finish(proposal, RaftErrors.NotLeader);
-        else if (_core.IsTransferring) Finish(proposal, RaftErrors.TransferInProgress);
-        else if (_restoring || !TryAppend(proposal)) _parked.Enqueue(proposal);
+        else if (HoldsProposals || !TryAppend(proposal)) _parked.Enqueue(proposal);
     }
 
     /// <summary>Appends or rejects a proposal. Returns false if the proposal must wait.</summary>
@@ -46,18 +49,19 @@ internal sealed partial class RaftLoop
     }
 
     private bool HasParkedTurn() =>
-        !_restoring && _parked.Count > 0 && _core.Role == RaftRole.Leader &&
+        !HoldsProposals && _parked.Count > 0 && _core.Role == RaftRole.Leader &&
         (_parked.Peek().Change is null || _core.CanChangeConfiguration);
 
-    /// <summary>Appends parked proposals. Membership changes wait for the previous change, and all proposals wait for a restore.</summary>
+    /// <summary>
+    /// Appends parked proposals. Membership changes wait for the previous change, and all proposals wait for a restore or a transfer.
+    /// </summary>
     private void RetryParked()
     {
-        if (_restoring) return;
+        if (HoldsProposals) return;
         for (int left = _parked.Count; left > 0; left--)
         {
             Proposal proposal = _parked.Dequeue();
             if (_core.Role != RaftRole.Leader) Finish(proposal, RaftErrors.NotLeader);
-            else if (_core.IsTransferring) Finish(proposal, RaftErrors.TransferInProgress);
             else if (!TryAppend(proposal)) _parked.Enqueue(proposal);
         }
     }
@@ -86,6 +90,8 @@ internal sealed partial class RaftLoop
 
     private void Transfer(TransferItem item)
     {
+        // The previous transfer may have ended earlier in this round.
+        CompleteTransfer();
         string? error = _restoring
             ? "cannot transfer leadership while a snapshot is being restored"
             : _core.TransferLeadership(_clock(), item.ServerId);
@@ -124,9 +130,10 @@ internal sealed partial class RaftLoop
     private void FailEverything(string error)
     {
         _pending.FailAbove(0, error);
-        while (_parked.TryDequeue(out Proposal? parked)) Finish(parked, error);
-        string verifyError = error == RaftErrors.Shutdown ? error : RaftErrors.NotLeader;
-        VerifyItem.Complete(verifyError, [.. _verifying, .. _unverified]);
+        // These requests are not in the log, so their callers may safely retry them on the next leader.
+        string rejection = error == RaftErrors.Shutdown ? error : RaftErrors.NotLeader;
+        while (_parked.TryDequeue(out Proposal? parked)) Finish(parked, rejection);
+        VerifyItem.Complete(rejection, [.. _verifying, .. _unverified]);
         _verifying.Clear();
         _unverified.Clear();
         AbandonRestore(error);

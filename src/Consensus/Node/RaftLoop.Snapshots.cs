@@ -20,12 +20,7 @@ internal sealed partial class RaftLoop
     private void OnSnapshotTaken(SnapshotTakenItem taken)
     {
         SnapshotMeta snapshot = taken.Snapshot;
-        ulong keepFrom = _core.FirstIndex;
-        if (_core.LastIndex > taken.TrailingLogs)
-        {
-            keepFrom = Math.Max(keepFrom, Math.Min(snapshot.Index, _core.LastIndex - taken.TrailingLogs) + 1);
-        }
-
+        ulong keepFrom = _core.GetFirstRetained(_clock(), snapshot.Index, snapshot.Size, taken.TrailingLogs);
         if (keepFrom > _core.FirstIndex)
         {
             Log.Compacting(_parts.Logger, _core.FirstIndex, keepFrom - 1);

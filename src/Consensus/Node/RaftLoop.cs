@@ -267,6 +267,12 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
             case RaftNoticeKind.DiskHangs:
                 Log.DiskHangs(_parts.Logger);
                 break;
+            case RaftNoticeKind.DiskSlow:
+                Log.DiskSlow(_parts.Logger, notice.Number);
+                break;
+            case RaftNoticeKind.ReplicationBlocked:
+                Log.ReplicationBlocked(_parts.Logger);
+                break;
             case RaftNoticeKind.PeerAdded:
                 Log.PeerAdded(_parts.Logger, notice.Subject);
                 break;

@@ -193,6 +193,45 @@ public class ReplicationTests
         Assert.Equal(101ul, tried[^1]);
     }
 
+    [Fact]
+    public void The_entries_after_a_snapshot_in_flight_follow_it_despite_a_newer_snapshot()
+    {
+        (CoreFixture fixture, InstallSnapshotRequest sent) = BeginSnapshotTransfer();
+        fixture.Step((core, now) => core.OnSnapshotTaken(4, 2, core.Latest, core.GetFirstRetained(now, 4, 0, 0)));
+        fixture.Step((core, now) => core.OnSnapshotResponse(now, "c", sent, new InstallSnapshotResponse(2, Success: true)));
+        AppendRequest next = Assert.Single(Requests(fixture, "c"));
+        Assert.Equal((2ul, 2ul, 2), (next.PrevIndex, next.PrevTerm, next.Count));
+        fixture.Accept("c");
+        Assert.Equal(5ul, fixture.Core.GetFirstRetained(fixture.Now, 4, 0, 0));
+    }
+
+    [Fact]
+    public void Retention_for_a_snapshot_in_flight_ends_with_silence_growth_or_failure()
+    {
+        (CoreFixture fixture, InstallSnapshotRequest sent) = BeginSnapshotTransfer();
+        Assert.Equal(3ul, fixture.Core.GetFirstRetained(fixture.Now, 4, 0, 0));
+        Assert.Equal(5ul, fixture.Core.GetFirstRetained(fixture.Now + TimeSpan.FromSeconds(31), 4, 0, 0));
+        byte[] command = new byte[Megabyte];
+        for (int i = 0; i < 256; i++) fixture.Step((core, now) => core.Propose(now, EntryType.Command, command));
+        Assert.Equal(5ul, fixture.Core.GetFirstRetained(fixture.Now, 4, 0, 0));
+        Assert.Equal(3ul, fixture.Core.GetFirstRetained(fixture.Now, 4, snapshotBytes: 300 * Megabyte, 0));
+        fixture.Step((core, now) => core.OnRequestFailed(now, "c", sent));
+        Assert.Equal(5ul, fixture.Core.GetFirstRetained(fixture.Now, 4, snapshotBytes: 300 * Megabyte, 0));
+    }
+
+    /// <summary>Returns a leader that is sending its snapshot of index 2 to c, and has since committed entries 3 and 4.</summary>
+    private static (CoreFixture Fixture, InstallSnapshotRequest Sent) BeginSnapshotTransfer()
+    {
+        CoreFixture fixture = CoreFixture.Leader();
+        fixture.Accept("b");
+        fixture.Step((core, _) => core.OnSnapshotTaken(2, 2, core.Latest, 3));
+        fixture.Respond("c", r => r.Heartbeat ? null : new AppendResponse(2, LastLog: 0, Success: false, NoRetryBackoff: true));
+        for (int i = 0; i < 2; i++) fixture.Step((core, now) => core.Propose(now, EntryType.Command, new byte[1]));
+        fixture.CompleteWrites();
+        fixture.Accept("b");
+        return (fixture, Assert.Single(fixture.Sent.Select(s => s.Request).OfType<InstallSnapshotRequest>()));
+    }
+
     private static List<AppendRequest> Requests(CoreFixture fixture, string peer) =>
         [.. fixture.Sent.Where(s => s.Peer == peer).Select(s => s.Request).OfType<AppendRequest>().Where(r => !r.Heartbeat)];
 }

@@ -8,7 +8,7 @@ public class TransferTests
     private static readonly ClusterConfiguration Three = CoreFixture.Cluster("a", "b", "c");
 
     [Fact]
-    public void The_most_up_to_date_voter_gets_TimeoutNow_once_it_has_caught_up()
+    public void The_most_up_to_date_voter_gets_TimeoutNow_once_it_has_caught_up_and_the_log_is_committed()
     {
         CoreFixture fixture = CoreFixture.Leader();
         fixture.Accept("c");
@@ -17,6 +17,8 @@ public class TransferTests
         Assert.True(fixture.Core.IsTransferring);
         Assert.DoesNotContain(fixture.Sent, s => s.Request is TimeoutNowRequest);
         fixture.Accept("c");
+        Assert.DoesNotContain(fixture.Sent, s => s.Request is TimeoutNowRequest);
+        fixture.CompleteWrites();
         Assert.Equal(("c", new TimeoutNowRequest(2)), Assert.Single(fixture.Sent, s => s.Request is TimeoutNowRequest));
         // A response with the next term, from any peer, ends the transfer.
         fixture.Respond("c", r => new AppendResponse(3, 3, Success: false));
@@ -152,6 +154,31 @@ public class TransferTests
         Hear(fixture, 2900, "b", "c");
         Assert.DoesNotContain(fixture.Sent, s => s.Request is TimeoutNowRequest);
         Hear(fixture, 200, "b", "c");
+        Assert.Contains(fixture.Sent, s => s.Request is TimeoutNowRequest);
+    }
+
+    [Fact]
+    public void A_leader_whose_disk_hangs_on_a_configuration_steps_down()
+    {
+        CoreFixture fixture = CoreFixture.Leader();
+        fixture.Accept("b");
+        fixture.Step((core, now) => core.ChangeConfiguration(now, new(ConfigurationChangeKind.Demote, "c"), out _, out _));
+        Hear(fixture, 9900, "b", "c");
+        Assert.Equal(RaftRole.Leader, fixture.Core.Role);
+        Hear(fixture, 300, "b", "c");
+        Assert.Equal(RaftRole.Follower, fixture.Core.Role);
+    }
+
+    [Fact]
+    public void A_leader_whose_disk_hangs_transfers_leadership_when_the_missing_voter_returns()
+    {
+        CoreFixture fixture = CoreFixture.Leader();
+        fixture.Accept("b");
+        fixture.Accept("c");
+        fixture.Step((core, now) => core.Propose(now, EntryType.Command, new byte[1]));
+        Hear(fixture, 20_000, "b");
+        Assert.Equal((RaftRole.Leader, false), (fixture.Core.Role, fixture.Core.IsTransferring));
+        Hear(fixture, 500, "b", "c");
         Assert.Contains(fixture.Sent, s => s.Request is TimeoutNowRequest);
     }
 

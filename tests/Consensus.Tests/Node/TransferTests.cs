@@ -37,17 +37,36 @@ public class TransferTests
         string? error = await cluster[leader].Node.TransferLeadershipAsync();
         Assert.StartsWith("failed to make TimeoutNow RPC to ", error, StringComparison.Ordinal);
         await cluster.ProposeAsync(leader, 5);
-        // Writes are rejected during a transfer.
+        // Writes are held during a transfer, and then appended in order.
         string away = cluster.Ids.First(id => id != leader);
         cluster.Network.CutOff(away);
         await cluster.ProposeAsync(leader, 5, "missed");
         ValueTask<string?> attempt = cluster[leader].Node.TransferLeadershipAsync(away);
-        Assert.Equal(RaftErrors.TransferInProgress, (await cluster[leader].Node.ProposeAsync(SingleServer.Command("x"))).Error);
-        Assert.Equal(RaftErrors.TransferInProgress, (await cluster[leader].Node.BarrierAsync()).Error);
+        ValueTask<ProposalResult> held = cluster[leader].Node.ProposeAsync(SingleServer.Command("x"));
+        ProposalResult barrier = await cluster[leader].Node.BarrierAsync();
+        ProposalResult write = await held;
+        Assert.Equal((null, null, write.Index + 1), (write.Error, barrier.Error, barrier.Index));
         Assert.Equal("leadership transfer timeout", await attempt);
         await cluster.ProposeAsync(leader, 5, "again");
         cluster.Network.Rejoin(away);
-        await cluster.ConvergeAsync(15);
+        await cluster.ConvergeAsync(16);
+    }
+
+    [Fact]
+    public async Task A_transfer_commits_earlier_writes_and_never_logs_later_writes()
+    {
+        await using MemoryCluster cluster = await MemoryCluster.StartAsync("a", "b", "c");
+        string leader = await cluster.LeaderAsync();
+        await cluster.ProposeAsync(leader, 5);
+        cluster[leader].Log.HoldSyncs();
+        ValueTask<ProposalResult> earlier = cluster[leader].Node.ProposeAsync(SingleServer.Command("earlier"));
+        ValueTask<string?> transfer = cluster[leader].Node.TransferLeadershipAsync();
+        ValueTask<ProposalResult> later = cluster[leader].Node.ProposeAsync(SingleServer.Command("later"));
+        cluster[leader].Log.ReleaseSyncs();
+        Assert.Null((await earlier).Error);
+        Assert.Null(await transfer);
+        Assert.Equal(RaftErrors.NotLeader, (await later).Error);
+        await cluster.ConvergeAsync(6);
     }
 
     [Fact]

@@ -57,6 +57,7 @@ internal sealed class Chaos
         network.SlowPerMille = Sometimes(20);
         foreach (SimServer server in _cluster.Servers) server.Writer.SlowPerMille = Sometimes(30);
         _cluster.Limits.Start();
+        DegradeLeader();
         HarmForEver();
     }
 
@@ -68,6 +69,7 @@ internal sealed class Chaos
         SimNetwork network = _cluster.Network;
         (network.LossPerMille, network.DuplicatePerMille, network.SlowPerMille) = (0, 0, 0);
         network.Join();
+        network.DropsLargePackets.Clear();
         foreach (SimServer server in _cluster.Servers)
         {
             RepairDisk(server);
@@ -85,6 +87,13 @@ internal sealed class Chaos
         if (_random.Below(3) == 0) return;
         for (int i = 0; i < weight; i++) _harms.Add(harm);
     }
+
+    /// <summary>In some runs, degrades the first leader until the end, because a leader reacts only to a lasting fault.</summary>
+    private void DegradeLeader() => WithLeader(leader =>
+    {
+        if (_cluster.Seed % 16 == 3) leader.Writer.Latency = TimeSpan.FromMilliseconds(150);
+        if (_cluster.Seed % 16 == 11) _cluster.Network.DropsLargePackets.Add(leader);
+    });
 
     private void HarmForEver()
     {
@@ -155,6 +164,7 @@ internal sealed class Chaos
     {
         server.Writer.Faulty = false;
         server.Writer.StalledUntil = default;
+        server.Writer.Latency = default;
     }
 
     private void ChangeMember()

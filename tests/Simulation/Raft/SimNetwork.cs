@@ -44,6 +44,15 @@ internal sealed class SimNetwork(SimCluster cluster, SeededRandom random, Seeded
     /// <summary>The rate of messages delayed by about a second, per thousand.</summary>
     public ulong SlowPerMille { get; set; }
 
+    /// <summary>The servers whose links drop large packets: requests with entries or a snapshot.</summary>
+    public HashSet<SimServer> DropsLargePackets { get; } = [];
+
+    /// <summary>The time that a snapshot spends in transit.</summary>
+    public TimeSpan SnapshotDelay { get; set; }
+
+    /// <summary>The number of snapshots that followers have acknowledged.</summary>
+    public int SnapshotsInstalled { get; private set; }
+
     public void Cut(SimServer from, SimServer to) => _cut.Add((from.Number, to.Number));
 
     /// <summary>Delays every message on the link.</summary>
@@ -90,16 +99,25 @@ internal sealed class SimNetwork(SimCluster cluster, SeededRandom random, Seeded
             return;
         }
 
-        cluster.Time.After(CallTimeout, () => Finish(call, peerId, null));
+        TimeSpan transit = request is InstallSnapshotRequest ? SnapshotDelay : TimeSpan.Zero;
+        cluster.Time.After(CallTimeout + (2 * transit), () => Finish(call, peerId, null));
+        bool isLarge = request is InstallSnapshotRequest or AppendRequest { Count: > 0 };
+        if (isLarge && (DropsLargePackets.Contains(sender) || DropsLargePackets.Contains(target))) return;
         int copies = Chance(DuplicatePerMille) ? 2 : 1;
         for (int i = 0; i < copies; i++)
         {
-            Carry(sender, target, () => Deliver(target, call, request));
+            Carry(sender, target, () => Deliver(target, call, request), transit);
         }
     }
 
-    public void Reply(SimServer responder, SimCall call, RaftResponse response) =>
+    public void Reply(SimServer responder, SimCall call, RaftResponse response)
+    {
+        if (response is InstallSnapshotResponse { Success: true }) SnapshotsInstalled++;
+        // Consul's last index covers only the entries that it has stored.
+        if (responder.IsForeign && call.Request is AppendRequest { Heartbeat: true } && response is AppendResponse heartbeat)
+            response = heartbeat with { LastLog = responder.Core.DurableIndex };
         Carry(responder, call.Sender, () => Finish(call, responder.Id, response));
+    }
 
     /// <summary>Delivers a message to or from a client. It may be lost or delayed, but partitions do not affect it.</summary>
     public void CarryForClient(Action arrive)
@@ -108,11 +126,11 @@ internal sealed class SimNetwork(SimCluster cluster, SeededRandom random, Seeded
         if (!Chance(LossPerMille / 4)) cluster.Time.After(Delay(), arrive);
     }
 
-    private void Carry(SimServer from, SimServer to, Action arrive)
+    private void Carry(SimServer from, SimServer to, Action arrive, TimeSpan transit = default)
     {
         if (Chance(LossPerMille) || IsCut(from, to)) return;
         TimeSpan delay = _slow.Contains((from.Number, to.Number)) ? random.Spread(TimeSpan.FromMilliseconds(350)) : Delay();
-        cluster.Time.After(delay, () =>
+        cluster.Time.After(transit + delay, () =>
         {
             if (!IsCut(from, to)) arrive();
         });

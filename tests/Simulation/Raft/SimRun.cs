@@ -22,11 +22,15 @@ internal sealed class SimRun(ulong seed, SimShape shape)
     public int OperationsDone => _cluster.Workload.Sum(c => c.Succeeded);
 
     /// <returns>Null on success, otherwise the failure and how to reproduce it.</returns>
-    public string? Execute()
+    public string? Execute() => Execute(static cluster => cluster.Run(Harm), hasRandomFaults: true);
+
+    /// <summary>Runs a scenario on a cluster that has a leader and busy clients.</summary>
+    /// <inheritdoc cref="Execute()"/>
+    public string? Execute(Action<SimCluster> scenario, bool hasRandomFaults = false)
     {
         try
         {
-            Run();
+            Run(scenario, hasRandomFaults);
             return null;
         }
         catch (Exception e)
@@ -36,7 +40,7 @@ internal sealed class SimRun(ulong seed, SimShape shape)
         }
     }
 
-    private void Run()
+    private void Run(Action<SimCluster> scenario, bool hasRandomFaults)
     {
         Chaos chaos = new(_cluster);
         // Bootstrap before any disk faults are injected.
@@ -44,8 +48,8 @@ internal sealed class SimRun(ulong seed, SimShape shape)
         Demand(() => _cluster.Leader is not null, TimeSpan.FromSeconds(20), "no leader at the beginning");
         foreach (SimClient client in _cluster.Workload) client.Start();
         _cluster.Run(TimeSpan.FromSeconds(1));
-        chaos.Start();
-        _cluster.Run(Harm);
+        if (hasRandomFaults) chaos.Start();
+        scenario(_cluster);
         chaos.Heal();
         // Let in-flight messages arrive and RPCs with lost replies time out.
         _cluster.Run(TimeSpan.FromSeconds(3));

@@ -68,7 +68,7 @@ internal sealed partial class SimServer
 
     private void Append(EntryType type, byte[] data, Action<RequestOutcome> done)
     {
-        // During a restore, a real server queues proposals instead of rejecting them.
+        // During a restore or a transfer, a real server queues proposals instead of rejecting them.
         ulong index = _restoring ? 0 : Core.Propose(Clock.Now, type, data);
         if (index == 0)
         {

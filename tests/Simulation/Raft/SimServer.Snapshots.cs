@@ -36,8 +36,7 @@ internal sealed partial class SimServer
         if (!_writer.Faulty)
         {
             Disk.StoreSnapshot(index, term, configuration.Configuration, configuration.Index, state);
-            ulong keepFrom = Core.FirstIndex;
-            if (Core.LastIndex > TrailingLogs) keepFrom = Math.Max(keepFrom, Math.Min(index, Core.LastIndex - TrailingLogs) + 1);
+            ulong keepFrom = Core.GetFirstRetained(Clock.Now, index, state.Length, TrailingLogs);
             if (keepFrom > Core.FirstIndex) _writer.TruncateHead(keepFrom - 1);
             Core.OnSnapshotTaken(index, term, configuration, keepFrom);
             Pump();

@@ -29,6 +29,9 @@ internal sealed class SimWriter(SimDisk disk, VirtualTime time, SeededRandom ran
     /// <summary>No sync completes before this time.</summary>
     public TimeSpan StalledUntil { get; set; }
 
+    /// <summary>The time that is added to every sync.</summary>
+    public TimeSpan Latency { get; set; }
+
     public void Enqueue(Write write)
     {
         // Drop a write that depends on a failed write and was issued before the core learned of the failure.
@@ -70,7 +73,7 @@ internal sealed class SimWriter(SimDisk disk, VirtualTime time, SeededRandom ran
         _syncing = [.. _queued];
         _queued.Clear();
         bool slow = random.Below(1000u) < SlowPerMille;
-        TimeSpan duration = random.Spread(slow ? TimeSpan.FromSeconds(1) : TimeSpan.FromMilliseconds(1));
+        TimeSpan duration = Latency + random.Spread(slow ? TimeSpan.FromSeconds(1) : TimeSpan.FromMilliseconds(1));
         if (StalledUntil - time.Now > duration) duration = StalledUntil - time.Now;
         time.After(duration, () =>
         {
