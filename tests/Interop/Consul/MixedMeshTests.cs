@@ -64,8 +64,10 @@ public sealed class MixedMeshTests
             {
                 MixedServer first = await MixedClusterTests.LeaderAsync(servers);
                 // The Consul server's shorter timeouts make it likely, but not certain, to win the election.
-                if (first.IsOurs) await first.Api.Send(HttpMethod.Post, "/v1/operator/raft/transfer-leader", []);
-                return !first.IsOurs;
+                if (!first.IsOurs) return true;
+                string? id = (await real.Api.Get("/v1/agent/self")).Json.GetProperty("Config").GetProperty("NodeID").GetString();
+                await first.Api.Send(HttpMethod.Post, $"/v1/operator/raft/transfer-leader?id={id}", []);
+                return false;
             },
             "the real server leads",
             s_deadline);

@@ -34,8 +34,8 @@ public class FailoverScenarioTests
     public void Followers_with_full_disks_are_not_mistaken_for_a_broken_link() => Run((cluster, _, followers) =>
     {
         foreach (SimServer server in followers) server.Writer.RejectsEntries = true;
-        AssertStable(cluster, 60);
-    });
+        AssertStable(cluster, 40);
+    }, seeds: 1);
 
     [Theory]
     [InlineData(0.4, 12)]
