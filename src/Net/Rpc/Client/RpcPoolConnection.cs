@@ -151,6 +151,8 @@ internal sealed class RpcPoolConnection
     private bool TryAcquire(out RpcClientStream? stream)
     {
         stream = null;
+        // After GoAway, the server may close an idle stream while a request is on its way.
+        if (_session.OpenFailure is not null) return false;
         lock (_gate)
         {
             if (_dropped) return false;
