@@ -142,6 +142,7 @@ internal sealed class ClientNode : IAgentRole
     /// <summary>Reads the checks of a node that does not exist, so that the reply has only metadata and needs no permission.</summary>
     private async Task<TimeSpan?> MeasureLagAsync(RpcServerAddress server)
     {
+        if (_pool.Liveness.WasFoundSilent(server)) return null;
         using var timeout = new CancellationTokenSource(ReplicaSelector.Interval, _time);
         var request = new NodeSpecificRequest { Node = "_replica-lag", Datacenter = server.Datacenter, AllowStale = true };
         var response = await _pool.CallAsync(server, HealthMethods.NodeChecks.Call, request, timeout.Token);

@@ -7,7 +7,8 @@ namespace Consul.Fast.Daemon.Client;
 /// <summary>
 /// Moves a client away from a server that is cut off from the leader or does not respond, if another server is current. Such a server
 /// sends no error: its stale reads succeed, and its blocking queries and subscriptions look idle. The monitor checks the servers in use
-/// periodically, and sooner when the server list changes or a reply shows lag. <see cref="ReplicaSelector"/> checks the selected replica.
+/// periodically, and sooner when the server list changes, a reply shows lag or a write is overdue.
+/// <see cref="ReplicaSelector"/> checks the selected replica.
 /// </summary>
 /// <param name="measureLag">Returns the age of a server's state, or null if it does not respond in time. Does not throw.</param>
 internal sealed partial class LagMonitor(
@@ -35,12 +36,15 @@ internal sealed partial class LagMonitor(
     /// <summary>Checks once.</summary>
     internal async Task CheckAsync()
     {
-        RpcServerAddress?[] candidates = [servers.Head, servers.Subscribed, .. servers.BlockingReads.ListServers()];
+        RpcServerAddress?[] candidates = [servers.Head, servers.Subscribed, servers.Overdue, .. servers.BlockingReads.ListServers()];
+        servers.Overdue = null;
         RpcServerAddress[] inUse = [.. candidates.OfType<RpcServerAddress>().Distinct().Where(server => server != servers.Replica)];
         if (servers.Count < 2 && inUse.All(server => server == servers.Head)) return;
         bool[] areCurrent = await Task.WhenAll(inUse.Select(IsCurrentAsync));
         RpcServerAddress[] lagging = [.. inUse.Where((_, position) => !areCurrent[position])];
-        if (lagging.Length == 0 || await FindCurrentAsync(servers.All.Except(lagging)) is not { } current) return;
+        RpcServerAddress? current = lagging.Length == 0 ? null : await FindCurrentAsync(servers.All.Except(lagging));
+        servers.Lagging = current is null ? [] : lagging;
+        if (current is null) return;
         servers.Reorder([current, .. servers.All.Except([current, .. lagging])]);
         foreach (RpcServerAddress server in lagging)
         {

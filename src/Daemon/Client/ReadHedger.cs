@@ -8,15 +8,13 @@ namespace Consul.Fast.Daemon.Client;
 /// <summary>
 /// Hedges reads: if a server has not replied in time, the read is also sent to the next server, and the first reply wins. A server that
 /// loses moves to the end of the server list. A reply from a server that has lost contact with the leader wins only if no other arrives.
+/// A read of another datacenter is hedged only if its server is silent, because every server would fetch it over the same WAN.
 /// A read that gets a prompt reply allocates nothing here. Thread safe.
 /// </summary>
 /// <param name="limiter">Rate-limits this agent's RPCs, including hedges.</param>
 internal sealed class ReadHedger(RpcPool pool, ServerList servers, RpcLimiter limiter, TimerWheel timers)
 {
-    internal static readonly TimeSpan Delay = TimeSpan.FromMilliseconds(250);
-
-    /// <summary>The delay for a read of another datacenter, which includes a WAN round trip.</summary>
-    internal static readonly TimeSpan RemoteDelay = TimeSpan.FromMilliseconds(600);
+    internal static readonly TimeSpan Delay = OverdueWatch.Interval;
 
     /// <summary>How long the reply of a lagging server is held back, in case the slow server is only pausing.</summary>
     internal static readonly TimeSpan LaggingDelay = TimeSpan.FromMilliseconds(750);
@@ -45,7 +43,7 @@ internal sealed class ReadHedger(RpcPool pool, ServerList servers, RpcLimiter li
         if (attempt.Untried <= 0 || cancellation.IsCancellationRequested) return await SendAsync(attempt, cancellation);
         Hedge<TRequest, TReply> hedge = Hedge<TRequest, TReply>.Pool.Get();
         hedge.Arm(this, attempt);
-        timers.Schedule(hedge, attempt.Delay);
+        timers.Schedule(hedge, Delay);
         RpcResponse<RpcResult<TReply>> response;
         using (cancellation.UnsafeRegister(static source => ((CancellationTokenSource)source!).Cancel(), hedge.Stop))
         {
@@ -70,6 +68,9 @@ internal sealed class ReadHedger(RpcPool pool, ServerList servers, RpcLimiter li
     private async Task<RpcResponse<RpcResult<TReply>>?> OvertakeAsync<TRequest, TReply>(
         Attempt<TRequest, TReply> slow, CancellationToken cancellation)
     {
+        while (slow.IsRemote && !cancellation.IsCancellationRequested && !pool.Liveness.IsSilent(slow.Server))
+            await Task.Delay(Delay / 2, timers.Time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (cancellation.IsCancellationRequested) return null;
         RateLimiter budget = slow.Read.AllowStale ? _staleBudget : _leaderBudget;
         // Reads that still wait for a server that has been passed over need no budget: they must all move.
         while (servers.IsInUse(slow.Server) && !budget.TryTake() && !cancellation.IsCancellationRequested)
@@ -111,7 +112,7 @@ internal sealed class ReadHedger(RpcPool pool, ServerList servers, RpcLimiter li
     {
         public QueryRequest Read => Method.AsRead(Request)!;
 
-        public TimeSpan Delay => Read.Datacenter.Length == 0 || Read.Datacenter == Server.Datacenter ? ReadHedger.Delay : RemoteDelay;
+        public bool IsRemote => Read.Datacenter.Length > 0 && Read.Datacenter != Server.Datacenter;
 
         public Attempt<TRequest, TReply> Next()
         {

@@ -8,7 +8,7 @@ namespace Consul.Fast.Daemon.Client;
 /// Sends an agent's RPCs to the first server in its datacenter's server list. When an RPC fails, that server moves to the end of the list,
 /// so that the next RPC uses another server. Reads that do not block are hedged, and a busy agent sends the first attempt
 /// to the leader where that saves forwarding (<see cref="LeaderShortcut"/>). A blocking query is resent when
-/// <see cref="LagMonitor"/> leaves its server. Thread safe.
+/// <see cref="LagMonitor"/> leaves its server, and a write with an ID when <see cref="OverdueWatch"/> does. Thread safe.
 /// </summary>
 /// <param name="pool">Connections to the servers.</param>
 /// <param name="servers">The known servers.</param>
@@ -16,7 +16,7 @@ namespace Consul.Fast.Daemon.Client;
 /// <param name="hold">How long an RPC is retried while there is no leader.</param>
 /// <param name="timers">Times the hedges and the deadlines.</param>
 internal sealed class ServerCaller(
-    RpcPool pool, ServerList servers, RpcLimiter limiter, TimeSpan hold, TimerWheel timers, TimeProvider time)
+    RpcPool pool, ServerList servers, RpcLimiter limiter, TimeSpan hold, TimerWheel timers, TimeProvider time) : IServerFailover
 {
     private static readonly TimeSpan s_holdTolerance = TimeSpan.FromMilliseconds(500);
 
@@ -34,7 +34,7 @@ internal sealed class ServerCaller(
     /// <summary>Decides which writes get an ID; null to add none.</summary>
     public WriteIdSupport? WriteIds { get; init; }
 
-    /// <summary>Called when a reply shows that its server has lost contact with the leader. Must not block.</summary>
+    /// <summary>Called when a reply or its delay suggests that a server has lost contact with the leader. Must not block.</summary>
     public Action? LagSeen { get; init; }
 
     /// <summary>Sends an RPC. Failures are returned as results with Consul's error messages, never thrown.</summary>
@@ -47,20 +47,23 @@ internal sealed class ServerCaller(
             request = WriteRetry.AddId<TRequest>(write);
         var retry = new WriteRetry((request as IIdentifiedWrite)?.WriteId, time);
         HoldTimer held = retry.StartHold(hold);
-        int unreached = 0;
-        for (bool isFirst = true; ; isFirst = false, request = retry.Renew(request))
+        int unreached = 0, moves = 0;
+        for (bool isFirst = true, wasMoved = false; ; isFirst = false, request = retry.Renew(request))
         {
             RpcServerAddress? leader = isFirst ? _shortcut.Choose(method, request) : null;
             if ((leader ?? Choose(read, isFirst)) is not { } server) return retry.Fail<TReply>(RpcErrors.NoServers);
-            if (!limiter.TryStart()) return retry.Fail<TReply>(RpcErrors.RateLimited);
+            if (!limiter.TryStart() && !wasMoved) return retry.Fail<TReply>(RpcErrors.RateLimited);
             long sentAt = time.GetTimestamp();
             RpcDeadline? deadline = StartDeadline(read, cancellation);
             CancellationToken attempt = deadline?.Token ?? cancellation;
             using BlockingReads.Attempt? blocking =
                 isRepeatable && read is { MinQueryIndex: > 0 } ? servers.BlockingReads.Register(server, cancellation) : null;
+            OverdueWatch? watch = moves < OverdueWatch.MovesMax && MayMove(method, request)
+                ? OverdueWatch.Start(timers, this, server, onStranded: null, attempt) : null;
             RpcResponse<RpcResult<TReply>> response = await (isRepeatable && read is { MinQueryIndex: 0, WasQueued: false }
                 ? _hedger.CallAsync(server, method, request, attempt)
-                : pool.CallAsync(server, method.Call, request, blocking?.Token ?? attempt));
+                : pool.CallAsync(server, method.Call, request, blocking?.Token ?? watch?.Token ?? attempt));
+            wasMoved = watch?.Finish(response.Outcome, attempt) == true;
             bool timedOut = attempt.IsCancellationRequested && !cancellation.IsCancellationRequested;
             deadline?.Finish(timers);
             if (response.Error is not { } error)
@@ -71,8 +74,10 @@ internal sealed class ServerCaller(
 
             // The caller of a blocking query has left, which says nothing about the server.
             if (blocking is not null && cancellation.IsCancellationRequested) return retry.Fail<TReply>(error);
-            if (blocking is { WasMoved: true })
+            if (wasMoved || blocking is { WasMoved: true })
             {
+                moves++;
+                retry.NoteAbandoned();
                 request = held.Resume(request, sentAt);
                 continue;
             }
@@ -85,18 +90,56 @@ internal sealed class ServerCaller(
             if (timedOut) return retry.Fail<TReply>(RpcDeadline.Error);
             bool lostLeader = isRepeatable && LostLeaderWhileBlocked(read!, error, sentAt);
             bool canRetry = retry.Allows(response.Outcome, error) || lostLeader || RpcErrors.IsRetryElsewhere(error)
-                || RetryRule.AllowsInDatacenter(response.Outcome, isRepeatable, error);
+                || RetryRule.AllowsInDatacenter(response.Outcome, isRepeatable, error)
+                || (method.IsPromptRead(request) && RetryRule.IsLeaderRejection(error));
             if (cancellation.IsCancellationRequested || !canRetry) return retry.Fail<TReply>(error);
             if (lostLeader || RetryRule.IsInterrupted(response.Outcome, error)) request = held.Resume(request, sentAt);
             bool isUnreachable = response.Outcome == RpcOutcome.NotSent && leader is null && ++unreached >= servers.Count;
             if (held.IsOver || (isUnreachable && read is { IsUrgent: true })) return retry.Fail<TReply>(error);
             // After a connection failure, try the next server immediately; back off only when all have been tried.
-            bool retriesNow = response.Outcome == RpcOutcome.NotSent ? !isUnreachable : isFirst && read is { IsUrgent: true };
+            bool retriesNow = response.Outcome == RpcOutcome.NotSent ? !isUnreachable : isFirst && SkipsBackoff(server, read, error);
             if (!retriesNow) await held.BackOffAsync(cancellation);
             // A server that has joined since the first attempt could drop the ID.
             if (retry.HasId && WriteIds is { IsForwarded: false }) return retry.Fail<TReply>(error);
         }
     }
+
+    /// <summary>Pings the other servers one at a time, so that a pause of one server causes few new connections.</summary>
+    bool IServerFailover.TryLeave(RpcServerAddress server, Action? onStranded)
+    {
+        ServerLiveness liveness = pool.Liveness;
+        // A server that has joined since the write was sent could drop its ID.
+        if (WriteIds is { IsForwarded: false }) return false;
+        if (!liveness.IsSilent(server))
+        {
+            // A server that is cut off from the leader replies to pings, but holds the RPC.
+            servers.Overdue = server;
+            LagSeen?.Invoke();
+            return servers.Lagging.Contains(server) && servers.Head is { } head && head != server;
+        }
+
+        RpcServerAddress? next = servers.All.FirstOrDefault(other => other != server && !liveness.IsSilent(other));
+        if (next is null || !liveness.IsResponsive(next)) return false;
+        if (servers.IsInUse(server)) servers.Demote(server);
+        if (servers.Head != next) servers.Reorder([next]);
+        return true;
+    }
+
+    /// <summary>
+    /// Selects the RPCs that are safe to repeat, but are not hedged. A server may redirect a write to the primary datacenter, and would
+    /// then have to reject its retry.
+    /// </summary>
+    private bool MayMove<TRequest, TReply>(ServiceMethod<TRequest, TReply> method, TRequest request) =>
+        request is IIdentifiedWrite { WriteId: not null } write
+            ? method.Redirect is null && WriteIds?.Covers(write) == true
+            : method.AsRead(request) is { WasQueued: true } && method.IsPromptRead(request);
+
+    /// <summary>
+    /// Returns whether the first retry is immediate, as when a server stops. Blocking queries back off, because they all fail together.
+    /// </summary>
+    private bool SkipsBackoff(RpcServerAddress failed, QueryRequest? read, string error) => read is { IsUrgent: true }
+        || (read is not { MinQueryIndex: > 0 } && servers.Head != failed
+            && (RetryRule.IsServerSpecific(error) || RetryRule.IsLeaderRejection(error)));
 
     /// <summary>
     /// Returns whether a query had been blocking when its server lost the leader. It then gets a second hold timeout, because an election

@@ -47,6 +47,12 @@ internal sealed class ServerList
     /// <summary>The server that the agent's subscriptions last connected to; null if none has, or it was replaced since.</summary>
     public RpcServerAddress? Subscribed { get; set; }
 
+    /// <summary>A server on which an RPC has been overdue since <see cref="LagMonitor"/> last checked, or null.</summary>
+    public RpcServerAddress? Overdue { get; set; }
+
+    /// <summary>The servers that the last check of <see cref="LagMonitor"/> left for a current one.</summary>
+    public IReadOnlyList<RpcServerAddress> Lagging { get; set; } = [];
+
     public BlockingReads BlockingReads { get; } = new();
 
     /// <summary>Returns whether new RPCs are sent to a server.</summary>

@@ -17,8 +17,11 @@ internal sealed class WriteIdSupport(OutdatedServers outdated, string datacenter
     public bool IsForwarded => outdated.AllAccept(WriteId.Level, datacenter);
 
     /// <summary>Returns whether this agent adds an ID to a write.</summary>
-    public bool NeedsId(IIdentifiedWrite write) =>
-        _isAnnounced && write.WriteId is null && (write.Datacenter.Length == 0 || write.Datacenter == datacenter) && IsForwarded;
+    public bool NeedsId(IIdentifiedWrite write) => write.WriteId is null && Covers(write);
+
+    /// <summary>Returns whether the servers are known to honor an ID on a write.</summary>
+    public bool Covers(IIdentifiedWrite write) =>
+        _isAnnounced && (write.Datacenter.Length == 0 || write.Datacenter == datacenter) && IsForwarded;
 
     /// <summary>Handles a LAN member event. Does not block.</summary>
     public void OnMemberEvent(MemberEvent memberEvent)

@@ -61,12 +61,15 @@ internal sealed class DatacenterRoutes(
         if (route.IsOffline)
         {
             if (route.State.OfflineLog.ShouldLog()) DatacenterLog.Offline(_callLogger, datacenter);
-            return new RouteChoice(null, route.Servers, RpcErrors.DatacenterUnreachable);
+            return new RouteChoice(null, route.Servers.Length, RpcErrors.DatacenterUnreachable);
         }
 
         route.State.Calls.Record(1);
-        return new RouteChoice(route.Front, route.Servers, null);
+        return new RouteChoice(route.Servers[0], route.Servers.Length, null);
     }
+
+    public IReadOnlyList<RpcServerAddress> ListServers(string datacenter) =>
+        _published.TryGetValue(datacenter, out Published? route) ? route.Servers : [];
 
     public void NotifyFailed(RpcServerAddress server) => Change(server, static (route, server, now) => route.Fail(server, now));
 
@@ -220,9 +223,9 @@ internal sealed class DatacenterRoutes(
     /// <summary>The state for one datacenter. The route is guarded by <c>_gate</c>.</summary>
     private sealed record DatacenterState(DatacenterRoute Route, IMetricSeries Calls, LogThrottle OfflineLog);
 
-    private sealed record Published(DatacenterState State, RpcServerAddress Front, int Servers, bool IsOffline)
+    private sealed record Published(DatacenterState State, RpcServerAddress[] Servers, bool IsOffline)
     {
         public static Published Create(DatacenterState state) =>
-            new(state, state.Route.Servers[0], state.Route.Servers.Count, state.Route.IsOffline);
+            new(state, [.. state.Route.Servers], state.Route.IsOffline);
     }
 }

@@ -6,6 +6,9 @@ internal interface IDatacenterRoutes
     /// <summary>Returns the server to use in another datacenter, or an error. Call it again for each attempt.</summary>
     RouteChoice Next(string datacenter);
 
+    /// <summary>Returns a snapshot of a datacenter's servers, in order of preference.</summary>
+    IReadOnlyList<RpcServerAddress> ListServers(string datacenter);
+
     /// <summary>
     /// Reports that an RPC to a server failed or the server is unreachable. Other servers are preferred from then on, and all servers are
     /// checked soon.
@@ -13,7 +16,7 @@ internal interface IDatacenterRoutes
     void NotifyFailed(RpcServerAddress server);
 
     /// <summary>
-    /// Reports that a server is reachable but cannot serve RPCs because it has no leader. Other servers are preferred from then on.
+    /// Reports that a server cannot serve RPCs because it has no leader or is silent. Other servers are preferred from then on.
     /// </summary>
     void NotifyUnable(RpcServerAddress server);
 

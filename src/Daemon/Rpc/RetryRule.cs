@@ -38,11 +38,15 @@ internal static class RetryRule
     /// <summary>Returns whether callers take the error to mean that the RPC did not run, and may be repeated.</summary>
     public static bool ImpliesNoEffect(string error) =>
         RpcErrors.CanRetry(isRead: false, error) || RpcErrors.NeverArrived(error) || RpcErrors.IsRateLimited(error)
-        || RpcErrors.IsRetryElsewhere(error) || error == RpcErrors.NoServers;
+        || RpcErrors.IsRetryElsewhere(error) || error == RpcErrors.NoServers || IsLeaderRejection(error);
+
+    /// <summary>Returns whether Raft rejected a proposal before it entered the log, or could not confirm leadership for a read.</summary>
+    public static bool IsLeaderRejection(string error) =>
+        error.EndsWith(RaftErrors.NotLeader, StringComparison.Ordinal)
+        || error.EndsWith(RaftErrors.TransferInProgress, StringComparison.Ordinal);
 
     private static bool IsLeaderChange(string error) =>
         error.EndsWith(RaftErrors.LeadershipLost, StringComparison.Ordinal)
-        || error.EndsWith(RaftErrors.NotLeader, StringComparison.Ordinal)
-        || error.EndsWith(RaftErrors.TransferInProgress, StringComparison.Ordinal)
+        || IsLeaderRejection(error)
         || error.EndsWith(RaftErrors.Shutdown, StringComparison.Ordinal);
 }

@@ -137,6 +137,9 @@ internal class ServiceMethod<TRequest, TReply>(
     /// <summary>Returns whether the RPC may be retried when it is unknown whether it ran.</summary>
     public bool IsRepeatable(TRequest request) => Audit is null && AsRead(request) is not null;
 
+    /// <summary>Returns whether the RPC is repeatable and does not block, so that a late reply is a sign of trouble.</summary>
+    public bool IsPromptRead(TRequest request) => Audit is null && AsRead(request) is { MinQueryIndex: 0 };
+
     /// <summary>Returns a request's target datacenter; empty for the local one.</summary>
     public string GetDatacenter(TRequest request) => Route == MethodRoute.Anywhere ? "" : ((IDatacenterRequest)request!).Datacenter;
 

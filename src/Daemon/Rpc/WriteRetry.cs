@@ -46,8 +46,15 @@ internal struct WriteRetry(WriteId? id, TimeProvider time)
     {
         if (!HasId) return false;
         if (!RetryRule.IsOutcomeUnknown(outcome, error)) return outcome == RpcOutcome.Rejected && RetryRule.IsServerSpecific(error);
-        _unknownOutcome ??= error;
+        // An earlier release may report a leader's rejection after an attempt with an unknown outcome. Any other error takes precedence.
+        if (_unknownOutcome is null || RetryRule.IsLeaderRejection(_unknownOutcome)) _unknownOutcome = error;
         return true;
+    }
+
+    /// <summary>Records an attempt that <see cref="OverdueWatch"/> canceled. Its server may still run it.</summary>
+    public void NoteAbandoned()
+    {
+        if (HasId) _unknownOutcome = RpcErrors.MakingCallPrefix + RpcErrors.EndOfFile;
     }
 
     /// <summary>Returns the request for the next attempt. Its age lets the servers reject a retry that they may not recognize.</summary>

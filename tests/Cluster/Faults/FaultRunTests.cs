@@ -22,6 +22,10 @@ public sealed class FaultRunTests(ITestOutputHelper output)
     [Trait("Suite", "Long")]
     public Task Cluster_with_default_lifetimes_outlasts_wrong_clocks_and_downtimes() => RunSeedsAsync(hasDefaults: true, RunCalendarAsync);
 
+    [Fact]
+    [Trait("Suite", "Long")]
+    public Task Repeatable_requests_end_in_time_while_a_quorum_is_healthy() => RunSeedsAsync(hasDefaults: true, RunSilencesAsync);
+
     private static int? ReadSetting(string name) =>
         Environment.GetEnvironmentVariable(name) is { Length: > 0 } text ? int.Parse(text, CultureInfo.InvariantCulture) : null;
 
@@ -46,6 +50,16 @@ public sealed class FaultRunTests(ITestOutputHelper output)
         {
             using var round = new Round(deployment, history, number++, [fault], random.Next());
             await round.RunAsync(FaultSchedule.CreateCalendarWorkloads(round));
+        }
+    }
+
+    private static async Task RunSilencesAsync(Deployment deployment, RunHistory history, Random random, int seed)
+    {
+        int number = 0;
+        foreach (Fault fault in FaultSchedule.DrawSilences(random))
+        {
+            using var round = new Round(deployment, history, number++, [fault], random.Next());
+            await round.RunAsync([new RegisterWorkload(round), new ExactlyOnceWorkload(round)]);
         }
     }
 

@@ -73,6 +73,15 @@ internal static class FaultSchedule
     public static Workload[] CreateCalendarWorkloads(Round round) => round.InitialLevel < 3 ? [new ReplicationWorkload(round)]
         : [new RegisterWorkload(round), new ReplicationWorkload(round), new PeeringWorkload(round), new ValidityWorkload(round)];
 
+    /// <summary>Returns the fault of each round that bounds the waits. The first one reaches the state level of write IDs.</summary>
+    public static List<Fault> DrawSilences(Random random) =>
+    [
+        new RaiseLevel(),
+        .. Shuffle(
+            random, new SilenceVoter(isLeader: true, isPause: true), new SilenceVoter(isLeader: true, isPause: false),
+            new SilenceVoter(isLeader: false, isPause: true), new SilenceVoter(isLeader: false, isPause: false)),
+    ];
+
     private static List<Fault> Shuffle(Random random, params Fault[] faults)
     {
         random.Shuffle(faults);

@@ -10,6 +10,7 @@ internal sealed class MemoryNetwork(TimeProvider time, int seed)
     private readonly Random _random = new(seed);
     private readonly Dictionary<IPAddress, MemoryHost> _hosts = [];
     private readonly List<HashSet<IPAddress>> _partitions = [];
+    private readonly HashSet<(IPAddress From, IPAddress To)> _cutLinks = [];
     private readonly HashSet<IPAddress> _withoutRpcs = [];
     private readonly Dictionary<IPAddress, long> _rpcBytes = [];
 
@@ -31,6 +32,12 @@ internal sealed class MemoryNetwork(TimeProvider time, int seed)
         lock (Gate) _partitions.Add([.. side.Select(static agent => agent.Address)]);
     }
 
+    /// <summary>Like <see cref="Partition"/>, but only between two agents.</summary>
+    public void CutLink(ClusterAgent one, ClusterAgent other)
+    {
+        lock (Gate) _cutLinks.UnionWith([(one.Address, other.Address), (other.Address, one.Address)]);
+    }
+
     /// <summary>Resets an agent's connections to the servers' RPC ports, and rejects new ones until <see cref="Heal"/>.</summary>
     public void RejectRpcs(ClusterAgent agent)
     {
@@ -47,6 +54,7 @@ internal sealed class MemoryNetwork(TimeProvider time, int seed)
         lock (Gate)
         {
             _partitions.Clear();
+            _cutLinks.Clear();
             _withoutRpcs.Clear();
         }
 
@@ -109,7 +117,8 @@ internal sealed class MemoryNetwork(TimeProvider time, int seed)
         else _waiting.Remove(link);
     }
 
-    private bool IsPartitioned(IPAddress from, IPAddress to) => _partitions.Exists(side => side.Contains(from) != side.Contains(to));
+    private bool IsPartitioned(IPAddress from, IPAddress to) =>
+        _cutLinks.Contains((from, to)) || _partitions.Exists(side => side.Contains(from) != side.Contains(to));
 
     private TimeSpan DrawDelay(IPAddress from, IPAddress to) => from.Equals(to) ? TimeSpan.Zero : MaxDelay * _random.NextDouble();
 

@@ -30,6 +30,9 @@ internal sealed class FakeRoutes : IDatacenterRoutes
             : new(servers[0], servers.Count, null);
     }
 
+    /// <summary>Lists none, so that no RPC moves when a test runs slowly.</summary>
+    public IReadOnlyList<RpcServerAddress> ListServers(string datacenter) => [];
+
     public void NotifyFailed(RpcServerAddress server)
     {
         Failed.Add(server.Node);

@@ -50,6 +50,9 @@ public sealed class PreparedQueryExecuteRemoteRequest : QueryRequest
     public int Limit { get; set; }
 
     public bool Connect { get; set; }
+
+    /// <summary>Called repeatedly while this request waits for a datacenter whose servers are all silent.</summary>
+    internal Action? OnSilence { get; set; }
 }
 
 [ConsulStruct(IsReply = true)]

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Consul.Fast.Daemon.Datacenters;
 using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Net;
 using Consul.Fast.Storage.Commands;
 using Microsoft.Extensions.Logging;
@@ -9,13 +10,14 @@ namespace Consul.Fast.Daemon.Server.Forwarding;
 
 /// <summary>
 /// Forwards RPCs to a server in another datacenter, which handles them or forwards them to its leader. An RPC is retried on the next server
-/// if it was definitely not delivered, or if it is a read whose connection broke. Thread safe.
+/// if it was definitely not delivered, or if it is a read whose connection broke or whose server is silent. Thread safe.
 /// </summary>
 /// <param name="pool">Connections to the other servers.</param>
 /// <param name="hold">How long an RPC is retried after its first failure.</param>
 /// <param name="isLocalToken">Whether a token is local to this datacenter.</param>
 internal sealed class DatacenterCaller(
     IDatacenterRoutes routes, RpcPool pool, TimeSpan hold, Func<string, bool> isLocalToken, TimeProvider time, ILogger logger)
+    : IServerFailover
 {
     private readonly LogThrottle _failureLog = LogThrottle.OncePer(TimeSpan.FromSeconds(1), time);
 
@@ -34,19 +36,28 @@ internal sealed class DatacenterCaller(
         if (isLocalToken(query.Token)) request = (TRequest)query.WithoutToken();
         HoldTimer held = default;
         string? error = null;
-        for (int tried = 1; ; tried++)
+        for (int tried = 0, moves = 0; ;)
         {
             RouteChoice choice = routes.Next(datacenter);
             // If the last server has just failed, its error is more informative than the error that no servers are left.
             if (choice.Server is not { } server) return RpcResult<TReply>.Fail(error ?? choice.Error!);
             long sentAt = time.GetTimestamp();
-            RpcResponse<RpcResult<TReply>> response = await pool.CallAsync(server, method.Call, request, cancellation);
+            Action? onStranded = (request as PreparedQueryExecuteRemoteRequest)?.OnSilence;
+            OverdueWatch? watch = moves < OverdueWatch.MovesMax && method.IsPromptRead(request)
+                ? OverdueWatch.Start(pool.Timers, this, server, onStranded, cancellation) : null;
+            RpcResponse<RpcResult<TReply>> response = await pool.CallAsync(server, method.Call, request, watch?.Token ?? cancellation);
+            if (watch?.Finish(response.Outcome, cancellation) == true)
+            {
+                moves++;
+                continue;
+            }
+
             if (response.IsSuccess) return response.Value;
             error = response.Error!;
             if (response.Outcome == RpcOutcome.Canceled) return RpcResult<TReply>.Fail(error);
             bool isReached = response.Outcome == RpcOutcome.Rejected;
             Note(server, method.Name, isReached, error);
-            if (tried == 1) held = new HoldTimer(hold, time);
+            if (++tried == 1) held = new HoldTimer(hold, time);
             if (held.IsOver || !RetryRule.AllowsAcrossDatacenters(response.Outcome, method.IsRepeatable(request), error))
                 return RpcResult<TReply>.Fail(error);
             // A server that replied has lost its route to the leader. Back off to give it time to recover.
@@ -55,6 +66,18 @@ internal sealed class DatacenterCaller(
             if (cancellation.IsCancellationRequested) return RpcResult<TReply>.Fail(error);
             request = HoldTimer.WithRemainingWait(request, time.GetElapsedTime(sentAt));
         }
+    }
+
+    /// <summary>Pings all servers of the datacenter together, so that its loss is known as early as the loss of one server.</summary>
+    bool IServerFailover.TryLeave(RpcServerAddress server, Action? onStranded)
+    {
+        IReadOnlyList<RpcServerAddress> all = routes.ListServers(server.Datacenter);
+        int silent = all.Count(pool.Liveness.IsSilent);
+        if (!pool.Liveness.IsSilent(server)) return false;
+        if (silent == all.Count) onStranded?.Invoke();
+        if (all.FirstOrDefault(pool.Liveness.IsResponsive) is not { } next) return false;
+        foreach (RpcServerAddress passedOver in all.TakeWhile(other => other != next)) routes.NotifyUnable(passedOver);
+        return true;
     }
 
     private void Note(RpcServerAddress server, string method, bool isReached, string error)

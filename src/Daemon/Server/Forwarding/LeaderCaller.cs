@@ -13,6 +13,7 @@ namespace Consul.Fast.Daemon.Server.Forwarding;
 /// <param name="hold">How long an RPC may wait for a leader and be retried.</param>
 /// <param name="stopping">Cancelled when the server stops. The next change of the route then fails the RPCs waiting for a leader.</param>
 internal sealed class LeaderCaller(LeaderRoute route, RpcPool pool, TimeSpan hold, TimeProvider time, CancellationToken stopping)
+    : IServerFailover
 {
     public LeaderRoute Route => route;
 
@@ -28,7 +29,7 @@ internal sealed class LeaderCaller(LeaderRoute route, RpcPool pool, TimeSpan hol
         CancellationToken cancellation = read?.Cancellation ?? CancellationToken.None;
         var retry = new WriteRetry((request as IIdentifiedWrite)?.WriteId, time);
         HoldTimer held = retry.StartHold(hold);
-        for (; ; request = retry.Renew(request))
+        for (int moves = 0; ; request = retry.Renew(request))
         {
             ulong seen = route.Changes.Version;
             RouteStep step = route.Next(isRead);
@@ -36,15 +37,26 @@ internal sealed class LeaderCaller(LeaderRoute route, RpcPool pool, TimeSpan hol
             if (step.IsHere)
             {
                 RpcResult<TReply> result = await handler(request);
-                if ((error = result.Error) is null || !retry.HasId) return result;
-                if (!retry.Allows(RpcOutcome.Rejected, error)) return retry.Fail<TReply>(error);
+                if ((error = result.Error) is null) return result;
+                if (NeedsNextLeader(method, request, error)) error = RpcErrors.NoLeader;
+                else if (!retry.HasId) return result;
+                else if (!retry.Allows(RpcOutcome.Rejected, error)) return retry.Fail<TReply>(error);
             }
             else if (step.Leader is { } leader)
             {
                 long sentAt = time.GetTimestamp();
-                RpcResponse<RpcResult<TReply>> response = await pool.CallAsync(leader, method.Call, request, cancellation);
+                bool mayMove = moves < OverdueWatch.MovesMax && (retry.HasId ? route.RetainsWriteResults : method.IsPromptRead(request));
+                OverdueWatch? watch = mayMove ? OverdueWatch.Start(pool.Timers, this, leader, onStranded: null, cancellation) : null;
+                RpcResponse<RpcResult<TReply>> response = await pool.CallAsync(leader, method.Call, request, watch?.Token ?? cancellation);
+                if (watch?.Finish(response.Outcome, cancellation) == true)
+                {
+                    moves++;
+                    retry.NoteAbandoned();
+                    continue;
+                }
+
                 if (response.IsSuccess) return response.Value;
-                error = response.Error!;
+                error = NeedsNextLeader(method, request, response.Error!) ? RpcErrors.NoLeader : response.Error!;
                 if (!retry.Allows(response.Outcome, error) && !RetryRule.AllowsInDatacenter(response.Outcome, isRepeatable, error))
                     return retry.Fail<TReply>(error);
                 if (RetryRule.IsInterrupted(response.Outcome, error)) request = held.Resume(request, sentAt);
@@ -71,6 +83,17 @@ internal sealed class LeaderCaller(LeaderRoute route, RpcPool pool, TimeSpan hol
         // No retry here: these agents retry their RPCs themselves.
         return await InsecureMethods.CallAsync(pool, leader, method, request, time, stopping);
     }
+
+    /// <summary>Only a new leader can replace a silent one.</summary>
+    bool IServerFailover.TryLeave(RpcServerAddress server, Action? onStranded) =>
+        pool.Liveness.IsSilent(server) && route.Next(isRead: false) is { Error: null } step && step.Leader != server;
+
+    /// <summary>
+    /// Returns whether an RPC without an ID failed without an effect, because its server is losing leadership. A write that could carry an
+    /// ID takes effect with one log entry. Other writes, such as a CA change, may have logged some entries before the rejected one.
+    /// </summary>
+    private static bool NeedsNextLeader<TRequest, TReply>(ServiceMethod<TRequest, TReply> method, TRequest request, string error) =>
+        RetryRule.IsLeaderRejection(error) && (request is IIdentifiedWrite { WriteId: null } || method.IsPromptRead(request));
 
     /// <summary>
     /// Waits before the next attempt, until the route changes. An RPC that failed on its route is also retried after a backoff, because the

@@ -20,14 +20,16 @@ internal sealed class LeaderWrites(IServerContext server, LeaderGate gate)
     /// <summary>For each idempotency key in flight, the completion of its latest attempt.</summary>
     private readonly Dictionary<UInt128, Task> _attempts = [];
 
+    /// <param name="reroute">Receives a write without an ID that Raft rejected before logging it; null to return that error.</param>
     public Func<TRequest, ValueTask<RpcResult<TReply>>> Wrap<TRequest, TReply>(
-        ServiceMethod<TRequest, TReply> method, Func<TRequest, ValueTask<RpcResult<TReply>>> write)
+        ServiceMethod<TRequest, TReply> method, Func<TRequest, ValueTask<RpcResult<TReply>>> write,
+        Func<TRequest, ValueTask<RpcResult<TReply>>>? reroute = null)
     {
         if (!method.IsWrite) return write;
         Func<TRequest, ValueTask<RpcResult<TReply>>> ordered = server.WriteOrder is { } order && WriteConflicts.Covers<TRequest>()
             ? request => RunOrderedAsync(order, method.Access.IsOpen, request, write) : write;
         return request => request is IIdentifiedWrite { WriteId: { HasKey: true } id }
-            ? RunInTurnAsync(request, id, ordered) : RunAsync(request, ordered);
+            ? RunInTurnAsync(request, id, ordered) : RunAsync(request, ordered, reroute);
     }
 
     /// <summary>Returns the 64-bit FNV-1a hash of an accessor ID, which is never zero.</summary>
@@ -50,7 +52,7 @@ internal sealed class LeaderWrites(IServerContext server, LeaderGate gate)
         {
             if (earlier is not null) await earlier;
             bool isReplayed = server.Store.WriteResults.Contains(id);
-            RpcResult<TReply> result = await RunAsync(request, write);
+            RpcResult<TReply> result = await RunAsync(request, write, reroute: null);
             bool isKeyIgnored = server.Store.Current.Level < WriteId.Level;
             WriteNotices notices = result.Meta.Notices with { IsReplayed = isReplayed, IsKeyIgnored = isKeyIgnored };
             return result.Error is null ? result.With(notices) : result;
@@ -68,7 +70,7 @@ internal sealed class LeaderWrites(IServerContext server, LeaderGate gate)
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<RpcResult<TReply>> RunAsync<TRequest, TReply>(
-        TRequest request, Func<TRequest, ValueTask<RpcResult<TReply>>> write)
+        TRequest request, Func<TRequest, ValueTask<RpcResult<TReply>>> write, Func<TRequest, ValueTask<RpcResult<TReply>>>? reroute)
     {
         int before = server.Store.Current.Level;
         if (request is IIdentifiedWrite { WriteId: { } id } identified)
@@ -79,6 +81,8 @@ internal sealed class LeaderWrites(IServerContext server, LeaderGate gate)
         }
 
         RpcResult<TReply> result = await write(request);
+        bool isRejected = result.Error is { } error && RetryRule.IsLeaderRejection(error);
+        if (isRejected && reroute is not null && request is IIdentifiedWrite { WriteId: null }) return await reroute(request);
         int after = server.Store.Current.Level;
         return after > before ? result.With(result.Meta.Notices with { RaisedLevel = after }) : result;
     }

@@ -14,14 +14,23 @@ internal sealed class RoutedMethods(
     MethodTable local, LeaderCaller leader, DatacenterCaller others, PrimaryRouting acl, RpcLimiter? limiter, RequestLimiter requests,
     FollowerQueries? follower = null) : IMethodBinder
 {
-    public Func<TRequest, ValueTask<RpcResult<TReply>>> Bind<TRequest, TReply>(ServiceMethod<TRequest, TReply> method) =>
-        new Routed<TRequest, TReply>(
-            method, leader.Route.Writes.Wrap(method, local.Bind(method)), leader, others, acl, limiter, requests,
+    public Func<TRequest, ValueTask<RpcResult<TReply>>> Bind<TRequest, TReply>(ServiceMethod<TRequest, TReply> method)
+    {
+        Func<TRequest, ValueTask<RpcResult<TReply>>> service = local.Bind(method), handler = leader.Route.Writes.Wrap(method, service);
+        return new Routed<TRequest, TReply>(
+            method, handler, leader.Route.Writes.Wrap(method, service, RerouteAsync), leader, others, acl, limiter, requests,
             FollowerQueries.Supports(method) ? follower : null).CallAsync;
 
+        ValueTask<RpcResult<TReply>> RerouteAsync(TRequest request) =>
+            leader.Route.CheckForwarding(request, method.WriteRequest, datacenter: "") is { } dropped
+                ? new(RpcResult<TReply>.Fail(dropped)) : leader.CallAsync(method, request, handler);
+    }
+
     /// <summary>Routes one method. Adds little overhead to an RPC that runs locally without waiting.</summary>
+    /// <param name="direct">Like the handler, but passes a write on if this server loses leadership before logging it.</param>
     private sealed class Routed<TRequest, TReply>(
-        ServiceMethod<TRequest, TReply> method, Func<TRequest, ValueTask<RpcResult<TReply>>> handler, LeaderCaller leader,
+        ServiceMethod<TRequest, TReply> method, Func<TRequest, ValueTask<RpcResult<TReply>>> handler,
+        Func<TRequest, ValueTask<RpcResult<TReply>>> direct, LeaderCaller leader,
         DatacenterCaller others, PrimaryRouting acl, RpcLimiter? limiter, RequestLimiter requests, FollowerQueries? follower)
     {
         private SharedBlockingQueries<TRequest, TReply>? _shared;
@@ -45,7 +54,7 @@ internal sealed class RoutedMethods(
             // With an ID, even the leader's own write is retried if leadership is lost.
             if (isOwn && method.IsWrite && request is IIdentifiedWrite write && leader.Route.RetainsWriteResults)
                 return leader.CallAsync(method, write.WriteId is null ? WriteRetry.AddId<TRequest>(write) : request, handler);
-            if (isOwn && RunsHereNow(request)) return handler(request);
+            if (isOwn && RunsHereNow(request)) return direct(request);
             if (!isOwn && WriteRetry.LeaveDatacenter(ref request) is { } unknown) return Fail(unknown);
             if (method.IsWrite && leader.Route.CheckForwarding(request, method.WriteRequest, datacenter) is { } dropped)
                 return Fail(dropped);

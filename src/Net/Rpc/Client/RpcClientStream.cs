@@ -163,7 +163,9 @@ internal sealed class RpcClientStream
                 RpcReadStatus status = _reader.Read(maxBytes, out ReadOnlyMemory<byte> message);
                 if (status == RpcReadStatus.NeedMore)
                 {
-                    _reader.Accept(await _input.ReadAsync().ConfigureAwait(false));
+                    ReadResult read = await _input.ReadAsync().ConfigureAwait(false);
+                    if (!read.IsCanceled && !read.IsCompleted) _connection.NoteRead();
+                    _reader.Accept(read);
                     continue;
                 }
 

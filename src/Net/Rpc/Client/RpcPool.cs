@@ -34,10 +34,15 @@ public sealed partial class RpcPool : IAsyncDisposable
         _reaper = new Reaper(this);
         Settings = settings;
         Logger = logger;
+        Liveness = new ServerLiveness(this);
     }
 
     /// <summary>Number of open connections.</summary>
     public int Connections => _connections.Count;
+
+    public ServerLiveness Liveness { get; }
+
+    public TimerWheel Timers => _timers;
 
     internal RpcPoolSettings Settings { get; }
 
@@ -78,6 +83,10 @@ public sealed partial class RpcPool : IAsyncDisposable
 
     internal void Remove(RpcPoolKey key, RpcPoolConnection connection) =>
         _connections.TryRemove(new KeyValuePair<RpcPoolKey, RpcPoolConnection>(key, connection));
+
+    /// <summary>Returns a number that grows while replies arrive from a server.</summary>
+    internal long CountReads(RpcServerAddress server) =>
+        _connections.Where(pair => pair.Value.Server == server).Sum(static pair => pair.Value.Reads);
 
     private bool TrySend(RpcServerAddress server, RpcPendingCall call, CancellationToken cancellation)
     {

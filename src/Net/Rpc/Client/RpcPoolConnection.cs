@@ -15,6 +15,7 @@ internal sealed class RpcPoolConnection
     private readonly IRpcSession _session;
     private readonly RpcPoolKey _key;
     private long _lastUsed;
+    private long _reads;
     private int _calls;
     private bool _used = true;
     private bool _dropped;
@@ -34,6 +35,12 @@ internal sealed class RpcPoolConnection
 
     /// <summary>Whether further RPCs should use another connection.</summary>
     public bool IsFull => Volatile.Read(ref _calls) >= Pool.Settings.CallsMax;
+
+    /// <summary>Grows whenever a part of a reply arrives.</summary>
+    public long Reads => Volatile.Read(ref _reads);
+
+    /// <summary>Not atomic, because only the growth matters.</summary>
+    public void NoteRead() => _reads++;
 
     /// <summary>Starts watching for the end of the session.</summary>
     public void Start()

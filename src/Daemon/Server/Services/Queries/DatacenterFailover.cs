@@ -8,7 +8,8 @@ namespace Consul.Fast.Daemon.Server.Services;
 internal delegate ValueTask<RpcResult<PreparedQueryExecuteResponse>> QueryExecutor(PreparedQueryExecuteRemoteRequest request);
 
 /// <summary>
-/// Fails a prepared query over to other datacenters and cluster peers, trying each in turn until one returns instances. Thread safe.
+/// Fails a prepared query over to other datacenters and cluster peers, trying each in turn until one returns instances. A silent
+/// datacenter does not hold up the next target, but its instances still take precedence if they arrive in time. Thread safe.
 /// </summary>
 /// <param name="fetch">Calls <c>PreparedQuery.ExecuteRemote</c> in the datacenter that the request names.</param>
 internal sealed class DatacenterFailover(
@@ -26,11 +27,9 @@ internal sealed class DatacenterFailover(
         PreparedQueryExecuteResponse last = here;
         int requestCount = 0;
         string failure = "";
-        foreach (QueryFailoverTarget target in targets)
+        foreach (RpcResult<PreparedQueryExecuteResponse> result in await QueryTargetsAsync(query, request, targets, executeHere))
         {
-            requestCount++;
-            PreparedQueryExecuteRemoteRequest remote = Remote(query, request, target);
-            RpcResult<PreparedQueryExecuteResponse> result = await (target.Peer.Length > 0 ? executeHere(remote) : fetch(remote));
+            QueryFailoverTarget target = targets[requestCount++];
             if (result.Error is { } error)
             {
                 PreparedQueryLog.DatacenterFailed(logger, query.Service.Service, target.Datacenter, error);
@@ -44,6 +43,37 @@ internal sealed class DatacenterFailover(
         }
 
         return last with { Failovers = requestCount, FailoverError = last.Nodes is { Count: > 0 } ? "" : failure };
+    }
+
+    /// <summary>Queries targets until one has instances. Returns a result for each target that was started, in order.</summary>
+    private async Task<RpcResult<PreparedQueryExecuteResponse>[]> QueryTargetsAsync(
+        PreparedQuery query, PreparedQueryExecuteRequest request, List<QueryFailoverTarget> targets, QueryExecutor executeHere)
+    {
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(request.Cancellation);
+        List<Task<RpcResult<PreparedQueryExecuteResponse>>> attempts = [];
+        var found = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        foreach (QueryFailoverTarget target in targets.TakeWhile(_ => !found.Task.IsCompleted))
+        {
+            var silent = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            PreparedQueryExecuteRemoteRequest remote = Remote(query, request, target);
+            remote.Cancellation = ending.Token;
+            remote.OnSilence = () => silent.TrySetResult();
+            attempts.Add(QueryAsync(target, remote));
+            await Task.WhenAny(attempts[^1], silent.Task, found.Task);
+        }
+
+        Task<RpcResult<PreparedQueryExecuteResponse>[]> all = Task.WhenAll(attempts);
+        await Task.WhenAny(all, found.Task);
+        await ending.CancelAsync();
+        return await all;
+
+        async Task<RpcResult<PreparedQueryExecuteResponse>> QueryAsync(QueryFailoverTarget target, PreparedQueryExecuteRemoteRequest remote)
+        {
+            RpcResult<PreparedQueryExecuteResponse> result = await (target.Peer.Length > 0 ? executeHere(remote) : fetch(remote));
+            if (result.Error is null && result.Value.Nodes is { Count: > 0 }) found.TrySetResult();
+            bool isPassedOver = result.Error is not null && found.Task.IsCompleted;
+            return isPassedOver ? RpcResult<PreparedQueryExecuteResponse>.Fail(RpcErrors.DatacenterUnreachable) : result;
+        }
     }
 
     /// <summary>
@@ -81,6 +111,5 @@ internal sealed class DatacenterFailover(
             AllowStale = request.AllowStale,
             RequireConsistent = request.RequireConsistent,
             MaxStale = request.MaxStale,
-            Cancellation = request.Cancellation,
         };
 }

@@ -1,0 +1,90 @@
+using System.Collections.Concurrent;
+using Consul.Fast.Net.Tasks;
+
+namespace Consul.Fast.Net.Rpc;
+
+/// <summary>
+/// Distinguishes a server that is silent from one that is only slow. A server is silent if a ping fails, or if no byte of any reply arrives
+/// for <see cref="SilenceMax"/> after it. A server is pinged only while callers poll its state, and they share the ping. Thread safe; no
+/// method waits.
+/// </summary>
+public sealed class ServerLiveness(RpcPool pool)
+{
+    /// <summary>Longer than a TCP retransmission on a LAN, and than a round trip between continents.</summary>
+    public static readonly TimeSpan SilenceMax = TimeSpan.FromMilliseconds(600);
+
+    /// <summary>Silence is counted in separate waits, so that a pause of this process counts as only one of them.</summary>
+    private const int Steps = 3;
+
+    private static readonly TimeSpan s_pingInterval = TimeSpan.FromMilliseconds(750);
+    private static readonly RpcMethodCall<RpcNothing, RpcNothing> s_ping =
+        new("Status.Ping", RpcCodecs.WriteNothing, RpcCodecs.ReadNothing);
+
+    private readonly ConcurrentDictionary<RpcServerAddress, PingLoop> _loops = new();
+
+    private enum PingState
+    {
+        Undecided,
+        Responsive,
+        Silent,
+    }
+
+    /// <summary>Returns whether a server is known to be silent, and has it pinged for later polls.</summary>
+    public bool IsSilent(RpcServerAddress server) => Poll(server) == PingState.Silent;
+
+    /// <summary>Returns whether a server's latest ping has succeeded, and has it pinged for later polls.</summary>
+    public bool IsResponsive(RpcServerAddress server) => Poll(server) == PingState.Responsive;
+
+    /// <summary>Like <see cref="IsSilent"/>, but causes no ping.</summary>
+    public bool WasFoundSilent(RpcServerAddress server) => _loops.TryGetValue(server, out PingLoop? loop) && loop.State == PingState.Silent;
+
+    private PingState Poll(RpcServerAddress server)
+    {
+        if (_loops.TryGetValue(server, out PingLoop? loop)) loop.IsPolled = true;
+        else if (_loops.TryAdd(server, loop = new PingLoop())) _ = RunAsync(server, loop);
+        return loop.State;
+    }
+
+    private async Task RunAsync(RpcServerAddress server, PingLoop loop)
+    {
+        do
+        {
+            await PingAsync(server, loop).ConfigureAwait(false);
+            loop.IsPolled = false;
+            await Task.Delay(s_pingInterval, pool.Timers.Time).ConfigureAwait(false);
+        }
+        while (loop.IsPolled);
+
+        _loops.TryRemove(server, out _);
+    }
+
+    /// <summary>Waits for one ping. Without a reply, the keepalive or the dial timeout ends it.</summary>
+    private async Task PingAsync(RpcServerAddress server, PingLoop loop)
+    {
+        Task<RpcResponse<RpcNothing>> ping = pool.CallAsync(server, s_ping, default).AsTask();
+        for (int silentSteps = 0; ;)
+        {
+            long reads = pool.CountReads(server);
+            await ping.WaitAtMostAsync(SilenceMax / Steps, pool.Timers.Time, CancellationToken.None);
+            if (ping.IsCompleted) break;
+            // On a slow link, the ping's reply waits behind other replies.
+            silentSteps = pool.CountReads(server) > reads ? 0 : silentSteps + 1;
+            if (silentSteps >= Steps) loop.State = PingState.Silent;
+            else if (silentSteps == 0 || loop.State == PingState.Responsive) loop.State = PingState.Undecided;
+        }
+
+        loop.State = (await ping.ConfigureAwait(false)).Outcome switch
+        {
+            RpcOutcome.Success => PingState.Responsive,
+            // A server that is fenced or overloaded is alive, but cannot replace another.
+            RpcOutcome.Rejected => PingState.Undecided,
+            _ => PingState.Silent,
+        };
+    }
+
+    private sealed class PingLoop
+    {
+        public volatile PingState State;
+        public volatile bool IsPolled;
+    }
+}

@@ -1,0 +1,208 @@
+using System.Text;
+
+namespace Consul.Fast.Cluster.Tests;
+
+/// <summary>RPCs leave a server that is silent, and stay with one that is only slow.</summary>
+public sealed class SilentServerTests
+{
+    private const string Fast = "-hcl=performance { raft_multiplier = 1 } autopilot { min_quorum = 3 }";
+
+    [Fact]
+    public Task Write_follows_the_election_and_is_not_applied_again_by_the_paused_leader() => RunAsync(async (cluster, leader, server, client) =>
+    {
+        leader.Pause();
+        Task<AgentResponse> write = client.Api.Put("/v1/kv/a", "first");
+        await cluster.UntilAsync(async () => await cluster.FindLeaderAsync(server) != leader, "an election");
+        await ExpectWithinAsync(cluster, 1, write);
+        await ExpectLaterWriteToLastAsync(cluster, client, leader.Resume);
+    });
+
+    [Theory]
+    [InlineData("first")]
+    [InlineData("unchanged")]
+    public Task Write_leaves_a_paused_follower_which_does_not_apply_it_again(string value) => RunAsync(async (cluster, _, server, client) =>
+    {
+        server.Pause();
+        Assert.True(await ExpectWithinAsync(cluster, 2, client.Api.Put("/v1/kv/a", value)) > 0.5, "the write did not use the paused server");
+        await ExpectLaterWriteToLastAsync(cluster, client, server.Resume);
+    });
+
+    [Fact]
+    public Task Write_leaves_a_follower_that_is_cut_off_from_the_other_servers() => RunAsync(async (cluster, _, server, client) =>
+    {
+        foreach (ClusterAgent other in cluster.RunningServers().Where(other => other != server)) cluster.Network.CutLink(server, other);
+        await ExpectWithinAsync(cluster, 6, client.Api.Put("/v1/kv/a", "first"));
+        await ExpectLaterWriteToLastAsync(cluster, client, cluster.Network.Heal);
+    });
+
+    [Fact]
+    public Task Lock_that_a_lock_delay_rejected_is_not_taken_by_the_late_original() => RunAsync(async (cluster, leader, server, client) =>
+    {
+        (await leader.Api.Put("/v1/catalog/register", """{"Node":"n","Address":"192.0.2.1"}""")).Expect(200);
+        string holder = await CreateSessionAsync(), next = await CreateSessionAsync();
+        Assert.Equal("true", (await leader.Api.Put($"/v1/kv/a?acquire={holder}")).Text);
+        (await leader.Api.Put($"/v1/session/destroy/{holder}")).Expect(200);
+        cluster.Network.CutLink(client, server);
+        Task<AgentResponse> transaction = client.Api.Put("/v1/txn", $$$"""[{"KV":{"Verb":"lock","Key":"a","Session":"{{{next}}}"}}]""");
+        Assert.Equal("false", (await client.Api.Put($"/v1/kv/a?acquire={next}")).Text);
+        Assert.Contains("lock delay", (await transaction).Expect(409).Text, StringComparison.Ordinal);
+        await cluster.Delay(TimeSpan.FromSeconds(2.5));
+        cluster.Network.Heal();
+        await cluster.Delay(TimeSpan.FromSeconds(2));
+        Assert.False((await leader.Api.Get("/v1/kv/a")).Json[0].TryGetProperty("Session", out _));
+        Assert.Equal("true", (await client.Api.Put($"/v1/kv/a?acquire={next}")).Text);
+
+        async Task<string> CreateSessionAsync() =>
+            $"{(await leader.Api.Put("/v1/session/create", """{"Node":"n","Checks":[],"LockDelay":"3s"}""")).Expect(200).Json.GetProperty("ID")}";
+    });
+
+    [Fact]
+    public Task Write_without_an_id_waits_for_its_server() => RunAsync(
+        async (cluster, leader, server, client) =>
+        {
+            server.Pause();
+            Task<AgentResponse> write = client.Api.Put("/v1/kv/b", "1");
+            await cluster.Delay(TimeSpan.FromSeconds(3));
+            (await leader.Api.Get("/v1/kv/b")).Expect(404);
+            server.Resume();
+            (await write).Expect(200);
+        },
+        hasIds: false);
+
+    [Fact]
+    public Task Writes_without_ids_succeed_once_during_transfers() => RunAsync(
+        async (cluster, leader, _, _) =>
+        {
+            cluster.Network.MaxDelay = TimeSpan.FromMilliseconds(10);
+            Task<AgentResponse> transfer = leader.Api.Send(HttpMethod.Post, "/v1/operator/raft/transfer-leader", Array.Empty<byte>());
+            List<Task<AgentResponse>> writes = [];
+            for (int i = 0; i < 10; i++)
+            {
+                await cluster.Delay(TimeSpan.FromMilliseconds(5));
+                writes.AddRange(cluster.Agents.Select(agent => agent.Api.Put($"/v1/kv/{agent}/{i}?cas=0", "1")));
+            }
+
+            (await transfer).Expect(200);
+            Assert.All(await Task.WhenAll(writes), static write => Assert.Equal("true", write.Text));
+        },
+        hasIds: false);
+
+    [Fact]
+    public Task Write_is_sent_once_if_servers_are_slow_or_all_silent() => RunAsync(async (cluster, _, _, client) =>
+    {
+        ClusterAgent[] servers = cluster.RunningServers();
+        foreach (ClusterAgent server in servers) server.DiskDelay = TimeSpan.FromMilliseconds(400);
+        Assert.True(await ExpectWithinAsync(cluster, 5, PutWithKeyAsync("slow")) > 0.3);
+        foreach (ClusterAgent server in servers) server.DiskDelay = TimeSpan.Zero;
+        cluster.Network.Partition(client);
+        Task<AgentResponse> write = PutWithKeyAsync("silent");
+        await cluster.Delay(TimeSpan.FromSeconds(3));
+        cluster.Network.Heal();
+        (await write).Expect(200);
+
+        async Task<AgentResponse> PutWithKeyAsync(string key)
+        {
+            using var content = new StringContent(key);
+            content.Headers.Add("Idempotency-Key", key);
+            AgentResponse response = await client.Api.Send(HttpMethod.Put, "/v1/kv/a", content);
+            Assert.False(response.Headers.ContainsKey("Idempotent-Replayed"));
+            return response;
+        }
+    });
+
+    [Fact]
+    public Task Prepared_query_passes_over_a_silent_datacenter_but_not_a_silent_server() => VirtualCluster.RunAsync(seed: 0, async cluster =>
+    {
+        const string Query = """{"Name":"db","Service":{"Service":"db","Failover":{"Datacenters":["dc2","dc3"]}}}""";
+        ClusterAgent[] local = await cluster.StartServersAsync(1, Fast);
+        ClusterAgent client = await cluster.StartClientAsync(local);
+        ClusterAgent[] second = await StartRemoteAsync(cluster, "dc2", 2, local);
+        await StartRemoteAsync(cluster, "dc3", 1, local);
+        (await client.Api.Send(HttpMethod.Post, "/v1/query", Encoding.UTF8.GetBytes(Query))).Expect(200);
+        cluster.Network.MaxDelay = TimeSpan.FromMilliseconds(40);
+        foreach (ClusterAgent server in second)
+        {
+            cluster.Network.CutLink(local[0], server);
+            await ExpectAsync("dc2");
+            cluster.Network.Heal();
+            await cluster.Delay(TimeSpan.FromSeconds(3));
+        }
+
+        cluster.Network.Partition(second);
+        for (int i = 0; i < 30; i++) await Task.WhenAll(ExpectAsync("dc3"), cluster.Delay(TimeSpan.FromMilliseconds(500)));
+
+        async Task ExpectAsync(string datacenter)
+        {
+            Task<AgentResponse> lookup = client.Api.Get("/v1/query/db/execute?stale");
+            await ExpectWithinAsync(cluster, 1.5, lookup);
+            Assert.Equal(datacenter, (await lookup).Json.GetProperty("Datacenter").GetString());
+        }
+    });
+
+    [Fact]
+    public Task Large_read_crosses_the_wan_once() => VirtualCluster.RunAsync(seed: 0, async cluster =>
+    {
+        const int Keys = 12, ValueBytes = 250_000;
+        ClusterAgent[] local = await cluster.StartServersAsync(3);
+        ClusterAgent client = await cluster.StartClientAsync(local);
+        ClusterAgent remote = (await StartRemoteAsync(cluster, "dc2", 1, local))[0];
+        for (int i = 0; i < Keys; i++) (await remote.Api.Put($"/v1/kv/big/{i}", new byte[ValueBytes])).Expect(200);
+        cluster.Network.MaxDelay = TimeSpan.FromMilliseconds(150);
+        long before = local.Sum(cluster.Network.GetRpcBytesTo);
+        (await client.Api.Get("/v1/kv/big/?recurse&dc=dc2")).Expect(200);
+        await cluster.Delay(TimeSpan.FromSeconds(5));
+        Assert.InRange(local.Sum(cluster.Network.GetRpcBytesTo) - before, Keys * ValueBytes, (Keys + 2) * ValueBytes);
+    });
+
+    /// <summary>Starts a datacenter with the service <c>db</c>, and waits until all local servers know its servers.</summary>
+    private static async Task<ClusterAgent[]> StartRemoteAsync(VirtualCluster cluster, string name, int count, ClusterAgent[] local)
+    {
+        ClusterAgent[] servers = await cluster.StartServersAsync(count, $"-datacenter={name}", $"-retry-join-wan={local[0].Address}");
+        (await servers[0].Api.Put("/v1/catalog/register", """{"Node":"n","Address":"192.0.2.1","Service":{"Service":"db"}}""")).Expect(200);
+        foreach (ClusterAgent server in local)
+        {
+            await cluster.UntilAsync(
+                async () => (await server.Api.Get("/v1/agent/members?wan=1")).Text.Split($".{name}\"").Length > count, $"routes to {name}");
+        }
+
+        await cluster.Delay(TimeSpan.FromSeconds(2));
+        return servers;
+    }
+
+    /// <summary>Returns the seconds that a request still took to succeed.</summary>
+    private static async Task<double> ExpectWithinAsync(VirtualCluster cluster, double seconds, Task<AgentResponse> request)
+    {
+        TimeSpan start = cluster.Elapsed;
+        (await request).Expect(200);
+        double took = (cluster.Elapsed - start).TotalSeconds;
+        Assert.InRange(took, 0, seconds);
+        return took;
+    }
+
+    private static async Task ExpectLaterWriteToLastAsync(VirtualCluster cluster, ClusterAgent client, Action releaseOriginal)
+    {
+        await ExpectWithinAsync(cluster, 0.1, client.Api.Put("/v1/kv/a", "later"));
+        releaseOriginal();
+        await cluster.Delay(TimeSpan.FromSeconds(25));
+        Assert.Equal("later", (await client.Api.Get("/v1/kv/a?raw&consistent")).Text);
+    }
+
+    /// <summary>Runs a test on three servers, and passes it the leader, a follower, and a client agent that uses this follower.</summary>
+    private static Task RunAsync(Func<VirtualCluster, ClusterAgent, ClusterAgent, ClusterAgent, Task> test, bool hasIds = true) =>
+        VirtualCluster.RunAsync(seed: 0, async cluster =>
+        {
+            ClusterAgent[] servers = await cluster.StartServersAsync(3, Fast);
+            ClusterAgent leader = await cluster.AgreeOnLeaderAsync(3), follower = cluster.FindFollower(leader);
+            if (hasIds) await cluster.UntilAsync(async () => (await leader.Api.Put("/v1/operator/raft/state-level?level=2")).Status == 200, "level 2");
+            await cluster.Delay(TimeSpan.FromSeconds(3));
+            ClusterAgent client = await cluster.StartClientAsync(servers);
+            await cluster.Delay(TimeSpan.FromSeconds(3));
+            // The server that wins a hedged read becomes the preferred one.
+            foreach (ClusterAgent other in servers.Where(other => other != follower)) cluster.Network.CutLink(client, other);
+            (await client.Api.Get("/v1/kv/a?stale")).Expect(404);
+            cluster.Network.Heal();
+            await cluster.Delay(TimeSpan.FromSeconds(3));
+            await cluster.PutAsync(client, "a", "unchanged");
+            await test(cluster, leader, follower, client);
+        });
+}
