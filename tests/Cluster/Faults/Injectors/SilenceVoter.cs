@@ -6,8 +6,8 @@ namespace Consul.Fast.Cluster.Tests.Faults.Injectors;
 /// </summary>
 internal sealed class SilenceVoter(bool isLeader, bool isPause) : Fault
 {
-    /// <summary>Long enough for the agents to learn of the state level, and of the return of the previous round's voter.</summary>
-    private const int SettlingSeconds = 5;
+    /// <summary>Long enough for the agents to learn of the state level, and for the previous round's voter to catch up.</summary>
+    private const int SettlingSeconds = 12;
 
     private static readonly TimeSpan s_bound = TimeSpan.FromSeconds(2);
 
