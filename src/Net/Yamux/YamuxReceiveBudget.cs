@@ -10,7 +10,7 @@ namespace Consul.Fast.Net.Yamux;
 /// </param>
 public sealed class YamuxReceiveBudget(long bytesMax)
 {
-    /// <summary>The usage up to which a session may draw on the reserve: four streams with full windows.</summary>
+    /// <summary>The usage up to which a session may draw on the reserve: four streams with full initial windows.</summary>
     private const long SmallSession = 1 << 20;
 
     private long _used;

@@ -20,8 +20,11 @@ namespace Consul.Fast.Net.Yamux;
 /// </remarks>
 public sealed partial class YamuxSession : IAsyncDisposable
 {
-    /// <summary>Initial and maximum window size for each direction of a stream, in bytes.</summary>
-    internal const int WindowMax = 256 * 1024;
+    /// <summary>Initial and minimum window size for each direction of a stream, in bytes.</summary>
+    internal const int InitialWindow = 256 * 1024;
+
+    /// <summary>The largest receive window. Linux's default limit of a TCP send buffer has the same size.</summary>
+    internal const int WindowMax = 4 * 1024 * 1024;
 
     private const uint IdMax = uint.MaxValue - 1;
 
@@ -96,6 +99,10 @@ public sealed partial class YamuxSession : IAsyncDisposable
 
     /// <summary>Bytes received but not yet read by stream owners, rounded up to whole blocks per stream.</summary>
     public long UnreadBytes => Volatile.Read(ref _unread);
+
+    /// <summary>Whether receive windows may grow: unread data takes less than a quarter of each limit, even with a full window.</summary>
+    internal bool HasSpareBudget => UnreadBytes + WindowMax <= _settings.SessionReceiveMax / 4
+        && _settings.ReceiveBudget.Used + WindowMax <= _settings.ReceiveBudget.BytesMax / 4;
 
     internal Lock Gate { get; } = new();
 

@@ -131,8 +131,8 @@ public sealed class YamuxStream : IDuplexPipe
         Id = id;
         Failure = null;
         FailedSource = null;
-        SendWindow = YamuxSession.WindowMax;
-        ReceiveWindow = YamuxSession.WindowMax;
+        SendWindow = YamuxSession.InitialWindow;
+        ReceiveWindow = YamuxSession.InitialWindow;
         IsInbound = inbound;
         IsSynPending = !inbound;
         IsUnacknowledged = !inbound;

@@ -25,6 +25,10 @@ internal sealed class YamuxStreamReader(YamuxStream stream, MemoryPool<byte> poo
     private ReceiveChain _chain = new(pool);
     private long _charged;
     private int _credit;
+    private int _window;
+
+    /// <summary>Whether data has had to wait for the owner since the last window update.</summary>
+    private bool _hasLagged;
     private uint _id;
     private bool _waiting;
     private bool _reading;
@@ -42,6 +46,8 @@ internal sealed class YamuxStreamReader(YamuxStream stream, MemoryPool<byte> poo
         lock (_gate)
         {
             _id = id;
+            _window = YamuxSession.InitialWindow;
+            _hasLagged = false;
             _credit = 0;
             _waiting = false;
             _reading = false;
@@ -102,6 +108,7 @@ internal sealed class YamuxStreamReader(YamuxStream stream, MemoryPool<byte> poo
         lock (_gate)
         {
             if (_id != id) return true;
+            _hasLagged = true;
             long added = Rounded(_chain.Length) - _charged;
             if (added <= 0) return true;
             _charged += added;
@@ -155,11 +162,7 @@ internal sealed class YamuxStreamReader(YamuxStream stream, MemoryPool<byte> poo
             _credit += _chain.Take(consumed, examined);
             if (_discard) Discard();
             else Uncharge();
-            if (IsCreditDue)
-            {
-                credit = _credit;
-                _credit = 0;
-            }
+            if (IsCreditDue) credit = TakeCredit();
         }
 
         if (credit > 0) stream.Session.GrantWindow(stream, id, (uint)credit);
@@ -217,13 +220,26 @@ internal sealed class YamuxStreamReader(YamuxStream stream, MemoryPool<byte> poo
     private bool IsReady => _chain.HasNew || _ended || _canceled;
 
     /// <summary>
-    /// A window update is due at half a window, as in the reference implementation, or at any size when the owner has buffered a lot and is
+    /// A window update is due at half an initial window, as in Go's yamux, or at any size when the owner has buffered a lot and is
     /// waiting for more: a message that fits in a window must not stall because the last half window was never announced.
     /// </summary>
     private bool IsCreditDue =>
         !_ended
-        && (_credit >= YamuxSession.WindowMax / 2
-            || (_credit > 0 && !_chain.HasNew && _chain.Length >= YamuxSession.WindowMax / 4));
+        && (_credit >= YamuxSession.InitialWindow / 2
+            || (_credit > 0 && !_chain.HasNew && _chain.Length >= YamuxSession.InitialWindow / 4));
+
+    /// <summary>
+    /// Returns the size of a window update. The window doubles while the owner consumes data as it arrives, so that only TCP limits a
+    /// transfer over a long link. Otherwise the window shrinks by withholding credit, because the protocol cannot revoke any.
+    /// </summary>
+    private int TakeCredit()
+    {
+        int window = !_hasLagged && _chain.Length == 0 && stream.Session.HasSpareBudget
+            ? Math.Min(2 * _window, YamuxSession.WindowMax) : Math.Max(_window - _credit, YamuxSession.InitialWindow);
+        int credit = _credit + window - _window;
+        (_window, _credit, _hasLagged) = (window, 0, false);
+        return credit;
+    }
 
     private void ThrowIfCompleted()
     {

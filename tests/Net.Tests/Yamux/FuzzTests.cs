@@ -91,7 +91,7 @@ public sealed class FuzzTests
         {
             await test.Peer.SendAsync(piece);
             Assert.InRange(test.Session.StreamCount, 0, s_settings.MaxStreams);
-            Assert.InRange(test.Session.UnreadBytes, 0, s_settings.SessionReceiveMax + YamuxSession.WindowMax);
+            Assert.InRange(test.Session.UnreadBytes, 0, s_settings.SessionReceiveMax + YamuxSession.InitialWindow);
         }
 
         string outcome = $"{test.Session.CloseText} {test.Accepted.Count} {test.Session.StreamCount}";

@@ -1,3 +1,4 @@
+using System.IO.Pipelines;
 using Consul.Fast.Net.Yamux;
 
 namespace Consul.Fast.Net.Tests.Yamux;
@@ -6,6 +7,8 @@ namespace Consul.Fast.Net.Tests.Yamux;
 [Collection("Alone")]
 public sealed class LimitTests
 {
+    private const int Initial = YamuxSession.InitialWindow, Max = YamuxSession.WindowMax;
+
     [Fact]
     public Task Hundred_thousand_streams_cost_bounded_memory() => OwnProcess.RunAsync(static async () =>
     {
@@ -95,7 +98,7 @@ public sealed class LimitTests
         await using var hoarder = new SessionUnderTest(settings: settings);
         await using var modest = new SessionUnderTest(settings: settings);
         for (uint id = 1; id < 101; id += 2)
-            await hoarder.Peer.SendAsync(RawPeer.Data(id, new byte[YamuxSession.WindowMax], FrameFlags.Syn));
+            await hoarder.Peer.SendAsync(RawPeer.Data(id, new byte[YamuxSession.InitialWindow], FrameFlags.Syn));
         Assert.InRange(budget.Used, 1, budget.BytesMax * 3 / 4);
         Assert.InRange(hoarder.Session.StreamCount, 20, 30);
 
@@ -179,5 +182,63 @@ public sealed class LimitTests
         Assert.False(written.IsCompleted);
         Assert.Equal(5000u, (await test.Peer.ReadAsync())!.Header.Length);
         await written.WaitAsync(TimeSpan.FromSeconds(20));
+    }
+
+    [Fact]
+    public Task Window_grows_for_a_prompt_reader_and_shrinks_for_a_slow_one() => Task.Run(static async () =>
+    {
+        await using var test = new SessionUnderTest(settings: new() { ReceiveBudget = new(256 << 20) });
+        YamuxStream stream = await test.AcceptAsync(1);
+        Task draining = DrainAsync(stream);
+        Assert.Equal(4 * Initial, await SendWindowAsync(test, Initial));
+        Assert.Equal(Max, await SendWindowAsync(test, 4 * Initial));
+        Assert.Equal(Max, await SendWindowAsync(test, Max));
+        Assert.Equal(0, test.Session.UnreadBytes);
+
+        stream.Input.CancelPendingRead();
+        await draining;
+        foreach (int window in (int[])[Max, Initial])
+        {
+            Assert.Equal(0, await SendWindowAsync(test, window));
+            Assert.Equal(window, test.Session.UnreadBytes);
+            await stream.ReceiveAsync(window);
+            await test.Peer.ExpectAsync(FrameType.WindowUpdate, FrameFlags.None, 1, Initial);
+        }
+    });
+
+    [Theory]
+    [InlineData(64, 64)]
+    [InlineData(8, 0)]
+    public Task Window_does_not_grow_without_spare_budget(int sessionMegabytes, int usedMegabytes) => Task.Run(async () =>
+    {
+        var budget = new YamuxReceiveBudget(256 << 20);
+        budget.Add(usedMegabytes << 20);
+        await using var test = new SessionUnderTest(settings: new() { ReceiveBudget = budget, SessionReceiveMax = sessionMegabytes << 20 });
+        YamuxStream stream = await test.AcceptAsync(1);
+        Task draining = DrainAsync(stream);
+        Assert.Equal(Initial, await SendWindowAsync(test, Initial));
+        stream.Input.CancelPendingRead();
+        await draining;
+    });
+
+    private static async Task DrainAsync(YamuxStream stream)
+    {
+        while (true)
+        {
+            ReadResult result = await stream.Input.ReadAsync().ConfigureAwait(false);
+            stream.Input.AdvanceTo(result.Buffer.End);
+            if (result.IsCanceled || result.IsCompleted) return;
+        }
+    }
+
+    /// <summary>Returns the credit that the session grants before it replies to a ping that follows the data.</summary>
+    private static async Task<long> SendWindowAsync(SessionUnderTest test, int window)
+    {
+        byte[] payload = new byte[16 * 1024];
+        for (int sent = 0; sent < window; sent += payload.Length) await test.Peer.SendAsync(RawPeer.Data(1, payload));
+        await test.Peer.SendAsync(RawPeer.Frame(FrameType.Ping, FrameFlags.Syn, 0, 7));
+        long credit = 0;
+        while ((await test.Peer.ReadAsync())!.Header is { Type: FrameType.WindowUpdate } update) credit += update.Length;
+        return credit;
     }
 }

@@ -104,18 +104,18 @@ public sealed class ReactionTests
     {
         await using var test = new SessionUnderTest();
         YamuxStream stream = await test.AcceptAsync(1);
-        ValueTask<FlushResult> flush = stream.Output.WriteAsync(new byte[YamuxSession.WindowMax + 5]);
+        ValueTask<FlushResult> flush = stream.Output.WriteAsync(new byte[YamuxSession.InitialWindow + 5]);
         Assert.True(flush.IsCompletedSuccessfully);
         stream.Close();
         int got = 0;
-        while (got < YamuxSession.WindowMax)
+        while (got < YamuxSession.InitialWindow)
         {
             WireFrame frame = (await test.Peer.ReadAsync())!;
             Assert.InRange(frame.Payload.Length, 1, 16 * 1024);
             got += frame.Payload.Length;
         }
 
-        Assert.Equal(YamuxSession.WindowMax, got);
+        Assert.Equal(YamuxSession.InitialWindow, got);
         Assert.True(test.Peer.IsQuiet());
         await test.Peer.SendAsync(RawPeer.Update(1, Fin));
         Assert.Equal(1, test.Session.StreamCount);
@@ -354,7 +354,7 @@ public sealed class ReactionTests
         YamuxStream full = await test.AcceptAsync(3);
         await test.Peer.SendAsync(RawPeer.Data(3, "unread"u8));
         Task<ReadResult> read = parked.Input.ReadAsync().AsTask();
-        Task<FlushResult> flush = full.Output.WriteAsync(new byte[YamuxSession.WindowMax + (128 * 1024)]).AsTask();
+        Task<FlushResult> flush = full.Output.WriteAsync(new byte[YamuxSession.InitialWindow + (128 * 1024)]).AsTask();
         Assert.False(flush.IsCompleted);
         test.Peer.Close();
         await test.ExpectEndAsync("EOF");

@@ -109,5 +109,5 @@ internal sealed class WireMonitor
         }
     }
 
-    private long Credit(int side, uint id) => _credit.GetValueOrDefault((side, id), YamuxSession.WindowMax);
+    private long Credit(int side, uint id) => _credit.GetValueOrDefault((side, id), YamuxSession.InitialWindow);
 }
