@@ -3,6 +3,7 @@ using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Dns.Listeners;
 using Consul.Fast.Daemon.Grpc;
+using Consul.Fast.Daemon.Telemetry;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Net.Transport;
 using Microsoft.Extensions.Logging;
@@ -48,6 +49,8 @@ internal sealed class DnsServer : IAsyncDisposable
             DnsLog.Started(_logger, stream.LocalEndPoint, "tcp");
         }
     }
+
+    public IEnumerable<StatGroup> GetStats() => _responder.GetStats();
 
     /// <summary>Applies the reloadable settings.</summary>
     public void Reload(AgentConfig config) => _responder.Reload(config);

@@ -4,8 +4,10 @@ using System.Diagnostics;
 using System.Net;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Dns.Answers;
+using Consul.Fast.Daemon.Dns.Outages;
 using Consul.Fast.Daemon.Dns.Recursion;
 using Consul.Fast.Daemon.Dns.Wire;
+using Consul.Fast.Daemon.Telemetry;
 using Consul.Fast.Net.Buffers;
 using Consul.Fast.Net.Datagrams;
 using Consul.Fast.Net.Metrics;
@@ -33,6 +35,7 @@ internal sealed class Responder
     private const int PlainResponsesMax = 8;
 
     private readonly QueryResolver _finder;
+    private readonly OutageFallback? _fallback;
     private readonly Recursors _recursors;
     private readonly Func<bool, ulong> _version;
     private readonly TimeProvider _time;
@@ -53,6 +56,7 @@ internal sealed class Responder
         _recursors = new Recursors(logger);
         _recursors.Use(config.Dns.Recursors);
         _finder = new QueryResolver(new ZoneSearch(catalog, _recursors, logger));
+        _fallback = catalog.Fallback;
         _version = version;
         _time = time;
         var node = new MetricLabel("node", config.Node.Name);
@@ -60,6 +64,8 @@ internal sealed class Responder
         _reverseTimes = metrics.Series(MetricKind.Sample, "dns.ptr_query", node);
         _logger = logger;
     }
+
+    public IEnumerable<StatGroup> GetStats() => _fallback?.GetStats() ?? [];
 
     /// <summary>Applies the reloadable settings.</summary>
     public void Reload(AgentConfig config)
@@ -159,6 +165,7 @@ internal sealed class Responder
     {
         long now = _time.GetTickCount();
         EncodedResponse? response = await _finder.FindAsync(lookup);
+        if (lookup.UsesLastResult && response?.Code == ResponseCode.NoError) _fallback?.NoteServed();
         if (response is not null && lookup is { IsStorable: true, Token: "" } && (lookup.IsLocal || lookup.Rows is not null))
             _store.Keep(key, lookup.IsLocal ? version : 0, lookup.Settings, now, response, lookup.Rows);
         return response;

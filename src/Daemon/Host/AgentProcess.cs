@@ -8,6 +8,7 @@ using Consul.Fast.Daemon.Client;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Dns;
 using Consul.Fast.Daemon.Dns.Answers;
+using Consul.Fast.Daemon.Dns.Outages;
 using Consul.Fast.Daemon.Files;
 using Consul.Fast.Daemon.Grpc;
 using Consul.Fast.Daemon.Http;
@@ -207,7 +208,10 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         ? new CoordinatePoint(coordinate.Vec, coordinate.Error, coordinate.Adjustment, coordinate.Height) : null;
 
     async Task<IReadOnlyList<StatGroup>> IAgentControl.StatsAsync() =>
-        [.. _role.GetStats(), .. await _pools.StatsAsync(), .. SettingStats.Get(_config, _reloadError), .. _join.GetStats()];
+    [
+        .. _role.GetStats(), .. await _pools.StatsAsync(), .. SettingStats.Get(_config, _reloadError), .. _join.GetStats(),
+        .. _dns.GetStats(),
+    ];
 
     /// <summary>Applies the reloadable settings, or returns the error and changes nothing.</summary>
     private async Task<string?> ApplyAsync(AgentConfig config)
@@ -344,7 +348,10 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
     private DnsServer CreateDnsServer(RpcServices servers)
     {
         ILogger logger = _context.Logging.CreateLogger("agent.dns");
-        var catalog = new CatalogReader(servers, IsServer ? null : _caches.Cache, () => _tokens.Dns, _context.Metrics, logger);
+        var catalog = new CatalogReader(servers, IsServer ? null : _caches.Cache, () => _tokens.Dns, _context.Metrics, logger)
+        {
+            Fallback = IsServer ? null : new OutageFallback(_config, servers, _local.Agent.State, _context.Time, _context.Metrics),
+        };
         var responder = new Responder(_config, catalog, VersionToRead, _context.Time, _context.Metrics, logger);
         return new DnsServer(_config, responder, _timers, logger);
     }

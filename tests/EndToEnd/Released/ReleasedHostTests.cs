@@ -40,6 +40,7 @@ public sealed class ReleasedHostTests
         string settings = await File.ReadAllTextAsync(data.GetPath("cluster/hosts/c2/agent.hcl"));
         Assert.Matches("restrict_escape_hatches += true", settings);
         Assert.Matches("dynamic_updates += true", settings);
+        Assert.DoesNotContain("stale_if_error", settings, StringComparison.Ordinal);
         using Agent added = await StartAsync(data, "cluster/hosts/c2");
         await RunAsync(data, "init", "rotate-ca");
         await RunAsync(data, "init", "remove", "c2");

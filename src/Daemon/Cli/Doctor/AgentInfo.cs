@@ -76,6 +76,12 @@ internal sealed class AgentInfo(JsonElement root)
 
     public bool ServesDns { get; } = root.Field("DebugConfig").Items("DNSAddrs").Any();
 
+    /// <summary>The number of DNS responses from last results since the agent started; empty for none.</summary>
+    public string StaleDnsResponses { get; } = GetStat(root, "dns", "stale_if_error_responses");
+
+    /// <summary>The time since the latest DNS response from a last result.</summary>
+    public string StaleDnsElapsed { get; } = GetStat(root, "dns", "stale_if_error_last");
+
     private static bool IsSet(JsonElement root, string name) => root.Field("DebugConfig").Flag(name);
 
     private static string GetStat(JsonElement root, string group, string name) => root.Field("Stats").Field(group).Text(name);

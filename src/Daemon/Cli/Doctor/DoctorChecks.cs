@@ -41,7 +41,8 @@ internal sealed class DoctorChecks(DoctorClient client, Diagnosis diagnosis, Rem
         await _certificates.RunAsync(agent);
         var membership = new MembershipDiagnosis(diagnosis, remedies);
         if (diagnosis.IsSelected(Areas.Membership)) membership.CheckNodeIds((await client.ListLanAsync()).Members);
-        if (!membership.Run(leader, agent, client.IsLocalDatacenter))
+        bool reachesServer = membership.Run(leader, agent, client.IsLocalDatacenter);
+        if (!reachesServer)
         {
             MarkUnreachable("the agent cannot reach a server");
         }
@@ -57,6 +58,7 @@ internal sealed class DoctorChecks(DoctorClient client, Diagnosis diagnosis, Rem
 
         if (agent is null) return;
         membership.CheckUdp(agent);
+        new StaleDnsDiagnosis(diagnosis).Run(agent, reachesServer);
         await new AgentDiagnosis(client, diagnosis, remedies, _certificates).RunAsync(agent);
         await new ProxyDiagnosis(client, diagnosis).RunAsync(agent);
         new SecurityDiagnosis(diagnosis, remedies).Run(agent);

@@ -21,6 +21,13 @@ internal sealed record AgentConfigText(ClusterDescription Cluster, string Datace
 
         """;
 
+    private const string StaleDns = """
+
+        # While no server is available, DNS serves its last results up to this age.
+        dns_config { stale_if_error = "24h" }
+
+        """;
+
     /// <summary>Whether the hosts use API version 1.21. Otherwise the key is omitted, because older binaries do not know it.</summary>
     public bool UsesNewestApi { get; init; } = true;
 
@@ -47,7 +54,7 @@ internal sealed record AgentConfigText(ClusterDescription Cluster, string Datace
     /// <summary>Formats a host's <c>agent.hcl</c>. It never lets a server form a cluster; see <see cref="BootstrapText"/>.</summary>
     public string FormatAgent(NewHost host) =>
         FormatCommon(host) + (Cluster.UsesDynamicUpdates ? DynamicUpdates : "") + (UsesNewestApi ? FormatApiVersion() : "")
-        + (host.IsServer ? FormatServer(host) : "")
+        + (host.IsServer ? FormatServer(host) : Cluster.ServesStaleDns ? StaleDns : "")
         + (IsSecondary ? $"\nprimary_datacenter = \"{Cluster.Primary.Name}\"\n" : "")
         + (host.IsServer && Cluster.Datacenters.Count > 1 ? $"retry_join_wan = {FormatAddresses(Cluster.GetWanPeers(Datacenter))}\n" : "");
 

@@ -16,6 +16,9 @@ internal sealed record ClusterDescription(IReadOnlyList<DatacenterDescription> D
     /// <summary>Whether hosts get <c>xds.dynamic_updates</c>. Those of an earlier version's cluster do not.</summary>
     public bool UsesDynamicUpdates { get; init; } = true;
 
+    /// <summary>Whether clients get <c>dns_config.stale_if_error</c>. Those of an earlier version's cluster do not.</summary>
+    public bool ServesStaleDns { get; init; } = true;
+
     public DatacenterDescription Primary => Datacenters[0];
 
     /// <exception cref="UnexpectedShapeException">The JSON does not describe a cluster.</exception>
@@ -24,6 +27,7 @@ internal sealed record ClusterDescription(IReadOnlyList<DatacenterDescription> D
         {
             RestrictsEscapeHatches = root.Flag("RestrictEscapeHatches"),
             UsesDynamicUpdates = root.Flag("DynamicUpdates"),
+            ServesStaleDns = root.Flag("StaleDNS"),
         };
 
     /// <param name="name">Empty for the primary datacenter.</param>
@@ -48,6 +52,7 @@ internal sealed record ClusterDescription(IReadOnlyList<DatacenterDescription> D
         writer.WriteBoolean("Audit", HasAudit);
         writer.WriteBoolean("RestrictEscapeHatches", RestrictsEscapeHatches);
         writer.WriteBoolean("DynamicUpdates", UsesDynamicUpdates);
+        writer.WriteBoolean("StaleDNS", ServesStaleDns);
         writer.WriteStartArray("Secondaries");
         foreach (DatacenterDescription secondary in Datacenters.Skip(1))
         {

@@ -167,6 +167,8 @@ internal static class ConfigValidator
 
         CheckNotNegative("dns_config.udp_answer_limit", config.Dns.UdpAnswerLimit);
         CheckNotNegative("dns_config.a_record_limit", config.Dns.ARecordLimit);
+        if (config.Dns.StaleIfError < TimeSpan.Zero)
+            throw new ConfigException("dns_config.stale_if_error cannot be negative: 0s disables it");
     }
 
     private static void CheckNotNegative(string key, int value)

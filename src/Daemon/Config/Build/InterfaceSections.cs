@@ -47,6 +47,7 @@ internal static class InterfaceSections
         RecursorTimeout = reader.Duration("dns_config.recursor_timeout"),
         AllowStale = reader.Flag("dns_config.allow_stale"),
         MaxStale = reader.Duration("dns_config.max_stale"),
+        StaleIfError = reader.Duration("dns_config.stale_if_error"),
         NodeTtl = reader.Duration("dns_config.node_ttl"),
         ServiceTtl = SortedMap<TimeSpan>.Create(reader.StringMap("dns_config.service_ttl").Select(pair => KeyValuePair.Create(
             pair.Key, GoDuration.ToTimeSpan(reader.DurationNs($"dns_config.service_ttl[\"{pair.Key}\"]", pair.Value))))),

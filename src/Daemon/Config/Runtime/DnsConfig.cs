@@ -23,6 +23,9 @@ internal sealed record DnsConfig
 
     public TimeSpan MaxStale { get; init; } = KeyDefaults.Duration("dns_config.max_stale");
 
+    /// <summary>The maximum age of the last results that a client agent serves during an outage; zero for none.</summary>
+    public TimeSpan StaleIfError { get; init; }
+
     public TimeSpan NodeTtl { get; init; }
 
     /// <summary>TTL by service name; a trailing <c>*</c> matches a prefix.</summary>

@@ -22,6 +22,9 @@ internal static partial class KeyTable
         new("auto_renew.issuer_file", KeyType.String, Description: "A server's intermediate CA and its key. Required on servers."),
         new("auto_renew.lifetime", KeyType.Duration, Reloadable: true, Default: "2160h",
             Description: "The lifetime of the certificates that a server issues. Must be between `10s` and `87600h`."),
+        new("dns_config.stale_if_error", KeyType.Duration, Reloadable: true, Default: "0s",
+            Description: "The maximum age of the [last results](../use/dns.md#outages) that a client agent serves while no server is "
+                + "available. Zero disables them. Written by `init`."),
         new("initial_state_level", KeyType.Int, Default: 0,
             Description: "The [state level](../operate/upgrades.md#state-level) to which the leader raises a new cluster that has never "
                 + "had an older server. Written by `init`."),

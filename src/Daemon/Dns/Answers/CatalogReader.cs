@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Cache;
 using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Dns.Outages;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Net.Metrics;
@@ -15,6 +16,9 @@ internal sealed class CatalogReader(RpcServices services, AgentCache? cache, Fun
     /// <summary>Results staler than this are counted in the metrics.</summary>
     private static readonly TimeSpan StaleAfter = TimeSpan.FromSeconds(5);
 
+    /// <summary>Null on servers, which have the catalog themselves.</summary>
+    public OutageFallback? Fallback { get; init; }
+
     /// <summary>Reads through the agent cache if it is enabled.</summary>
     public async ValueTask<RpcResult<T>> ReadAsync<TRequest, T>(CacheType<TRequest, T> type, TRequest request, DnsLookup lookup)
         where TRequest : QueryRequest
@@ -27,10 +31,18 @@ internal sealed class CatalogReader(RpcServices services, AgentCache? cache, Fun
         return isTooOld ? await QueryLeaderAsync(type.Method, request) : result.Result;
     }
 
-    public async ValueTask<RpcResult<T>> ReadAsync<TRequest, T>(ServiceMethod<TRequest, T> method, TRequest request, DnsLookup lookup)
+    public ValueTask<RpcResult<T>> ReadAsync<TRequest, T>(ServiceMethod<TRequest, T> method, TRequest request, DnsLookup lookup)
         where TRequest : QueryRequest
     {
         Prepare(request, lookup);
+        return Fallback is null ? QueryServersAsync(method, request, lookup) : Fallback.ReadAsync(this, method, request, lookup);
+    }
+
+    /// <summary>Sends a prepared request, bypassing the agent cache and the fallback.</summary>
+    public async ValueTask<RpcResult<T>> QueryServersAsync<TRequest, T>(
+        ServiceMethod<TRequest, T> method, TRequest request, DnsLookup lookup)
+        where TRequest : QueryRequest
+    {
         RpcResult<T> result = await services.CallAsync(method, request);
         if (request.AllowStale && IsTooOld(result, lookup)) result = await QueryLeaderAsync(method, request);
         if (result.Meta.Origin != ResultOrigin.Local || request.Datacenter != lookup.Settings.Datacenter) lookup.IsLocal = false;

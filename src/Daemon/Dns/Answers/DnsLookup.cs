@@ -36,6 +36,9 @@ internal sealed record DnsLookup(DnsSettings Settings, byte[] Name, RecordType T
     /// </summary>
     public bool IsLocal { get; set; } = true;
 
+    /// <summary>Whether a read returned its last result, because no server was available.</summary>
+    public bool UsesLastResult { get; set; }
+
     /// <summary>The rows that the response was built from, if the same rows always produce the same response.</summary>
     public object? Rows { get; private set; }
 

@@ -32,9 +32,10 @@ internal sealed class QueryResolver(ZoneSearch zone)
         {
             case RecordType.Soa:
                 var authority = new AnswerSection([new AnswerPart(lookup.Zone.Authority)]);
-                return new EncodedResponse(ResponseCode.NoError, authority, await zone.FindServersAsync(lookup));
+                return new EncodedResponse(ResponseCode.NoError, authority, LimitTtl(await zone.FindServersAsync(lookup), lookup));
             case RecordType.Ns:
-                return new EncodedResponse(ResponseCode.NoError, await zone.FindServersAsync(lookup), AnswerSection.Empty);
+                AnswerSection servers = await zone.FindServersAsync(lookup);
+                return new EncodedResponse(ResponseCode.NoError, LimitTtl(servers, lookup), AnswerSection.Empty);
             case RecordType.Axfr:
                 return s_unsupported;
         }
@@ -61,10 +62,18 @@ internal sealed class QueryResolver(ZoneSearch zone)
         if (finding.Kind is ZoneResultKind.Unknown or ZoneResultKind.Failed) lookup.IsStorable = false;
         return finding.Kind switch
         {
-            ZoneResultKind.Unknown => lookup.Zone.Unknown,
+            // Resolvers cache NXDOMAIN, and only a server knows that a name has no instances.
+            ZoneResultKind.Unknown => lookup.UsesLastResult ? s_failed : lookup.Zone.Unknown,
             ZoneResultKind.NoData => lookup.Zone.NoData,
             ZoneResultKind.Failed => s_failed,
-            _ => new EncodedResponse(ResponseCode.NoError, finding.Answers, finding.Others) { IsForSubnet = finding.IsForSubnet },
+            _ => new EncodedResponse(ResponseCode.NoError, LimitTtl(finding.Answers, lookup), LimitTtl(finding.Others, lookup))
+            {
+                IsForSubnet = finding.IsForSubnet,
+            },
         };
     }
+
+    /// <summary>Keeps resolvers from caching the records of a last result beyond the outage.</summary>
+    private static AnswerSection LimitTtl(AnswerSection section, DnsLookup lookup) =>
+        lookup.UsesLastResult ? section with { Parts = [.. section.Parts.Select(static part => part.WithZeroTtl())] } : section;
 }

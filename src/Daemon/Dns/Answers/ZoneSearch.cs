@@ -143,6 +143,7 @@ internal sealed class ZoneSearch : IAliases
             Cancellation = lookup.Cancellation,
         };
         AnswerSection answers = (await FindAsync(inner, labels)).Answers;
+        if (inner.UsesLastResult) lookup.UsesLastResult = true;
         ResourceRecord[] records = [.. answers.Parts.Select(part => part.Main! with { Owner = part.Main.Owner ?? name })];
         if (answers.IsShuffled) records = TieGroups.Shuffle(records, answers.GroupEnds ?? []);
         return records.Length > answers.Max ? records[..answers.Max] : records;

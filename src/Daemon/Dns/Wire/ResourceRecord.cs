@@ -17,6 +17,14 @@ internal sealed class AnswerPart(ResourceRecord? main)
 
     /// <summary>Optional additional records, which truncation drops first.</summary>
     public List<ResourceRecord> Notes { get; } = [];
+
+    public AnswerPart WithZeroTtl()
+    {
+        var copy = new AnswerPart(main is null ? null : main with { Ttl = 0 });
+        copy.Glue.AddRange(Glue.Select(static record => record with { Ttl = 0 }));
+        copy.Notes.AddRange(Notes.Select(static record => record with { Ttl = 0 }));
+        return copy;
+    }
 }
 
 /// <summary>The parts of a message section, and how each response selects from them.</summary>

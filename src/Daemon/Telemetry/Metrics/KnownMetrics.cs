@@ -84,6 +84,7 @@ internal static class KnownMetrics
         new(Sample, "discovery_chain.get", "Milliseconds to compile a service's discovery chain"),
         new(Sample, "dns.domain_query", "Milliseconds to handle a DNS query in the Consul domain"),
         new(Sample, "dns.ptr_query", "Milliseconds to handle a reverse DNS query"),
+        new(Counter, "dns.stale_if_error", "DNS queries that a client agent served from its last results during an outage"),
         new(Counter, "dns.stale_queries", "DNS queries served from state more than five seconds stale"),
         new(Sample, "federation_state.apply", "Milliseconds to update a federation state"),
         new(Sample, "federation_state.get", "Milliseconds to read one datacenter's federation state"),

@@ -71,6 +71,7 @@ public sealed class InitCommandTests : IDisposable
         Assert.True(replica.Server is { Enabled: true, ReadReplica: true, Bootstrap: false, BootstrapExpect: 0 });
         Assert.Equal("", replica.Acl.Tokens.Master);
         Assert.All(["s", "r", "c"], host => Assert.True(Load(Path.Combine(Root, "hosts", host)).Connect.UsesDynamicUpdates));
+        Assert.Equal(TimeSpan.FromHours(24), Load(Path.Combine(Root, "hosts/c")).Dns.StaleIfError);
         Assert.Equal(["127.0.0.1"], Load(Path.Combine(Root, "hosts/c")).Join.RetryLan);
         Assert.All(["s", "r", "c"], host => Assert.Equal(
             Path.Combine(Root, "hosts", host, "data/audit.json"), Load(Path.Combine(Root, "hosts", host)).Audit!.File.File));

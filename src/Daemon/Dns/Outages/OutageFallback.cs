@@ -1,0 +1,157 @@
+using System.Globalization;
+using Consul.Fast.Daemon.Agent.Local;
+using Consul.Fast.Daemon.Cache;
+using Consul.Fast.Daemon.Cache.Core;
+using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Dns.Answers;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Telemetry;
+using Consul.Fast.Net.Metrics;
+
+namespace Consul.Fast.Daemon.Dns.Outages;
+
+/// <summary>
+/// Implements <c>dns_config.stale_if_error</c> on a client agent (RFC 8767): retains the last positive result of each read and token, and
+/// returns it while no server can serve reads. Thread safe.
+/// </summary>
+internal sealed class OutageFallback(AgentConfig config, RpcServices services, LocalState local, TimeProvider time, IMetrics metrics)
+{
+    private const long BytesMax = 32 * 1024 * 1024;
+
+    private readonly bool _deniesWhenDown = config.Acl is { Enabled: true, DownPolicy: "deny" };
+    private readonly OutageProbe _probe = new(services, config.Node.Datacenter, local.NodeName, time);
+    private readonly LocalHealthOverlay _overlay = new(local, config.Node.Datacenter);
+
+    /// <summary>Replaced instead of cleared, so that the reads in flight cannot bring a result back.</summary>
+    private volatile LastResultTable _table = new(BytesMax);
+    private long _served;
+    private long _servedAt;
+
+    /// <summary>Reads from the servers, or else returns the last result and marks the lookup.</summary>
+    public ValueTask<RpcResult<T>> ReadAsync<TRequest, T>(
+        CatalogReader reader, ServiceMethod<TRequest, T> method, TRequest request, DnsLookup lookup)
+        where TRequest : QueryRequest
+    {
+        if (lookup.Settings.Config is { StaleIfError.Ticks: > 0, AllowStale: true, UseCache: false } && !_deniesWhenDown)
+            return ReadOrFallBackAsync(reader, method, request, lookup);
+        // A reload has disabled the fallback, so the results would miss this read's reply.
+        if (!_table.IsEmpty) _table = new LastResultTable(BytesMax);
+        return reader.QueryServersAsync(method, request, lookup);
+    }
+
+    /// <summary>Counts a response that was built from a last result.</summary>
+    public void NoteServed()
+    {
+        Volatile.Write(ref _servedAt, time.GetTimestamp());
+        Interlocked.Increment(ref _served);
+        metrics.IncrCounter("dns.stale_if_error");
+    }
+
+    /// <summary>Returns the <c>dns</c> stats group, once a last result has been served.</summary>
+    public IEnumerable<StatGroup> GetStats()
+    {
+        long served = Volatile.Read(ref _served);
+        if (served == 0) yield break;
+        long seconds = (long)time.GetElapsedTime(Volatile.Read(ref _servedAt)).TotalSeconds;
+        yield return new StatGroup("dns",
+        [
+            new("stale_if_error_last", string.Create(CultureInfo.InvariantCulture, $"{seconds}s")),
+            new("stale_if_error_responses", served.ToString(CultureInfo.InvariantCulture)),
+        ]);
+    }
+
+    private async ValueTask<RpcResult<T>> ReadOrFallBackAsync<TRequest, T>(
+        CatalogReader reader, ServiceMethod<TRequest, T> method, TRequest request, DnsLookup lookup)
+        where TRequest : QueryRequest
+    {
+        CacheKey key = GetKey(method.Name, request) with { Peer = request.PeerName };
+        object? last = Find(key, lookup.Settings.Config);
+        if (last is null || !_probe.PollSilence())
+        {
+            // The read outlives a lookup that falls back, so that even a late reply replaces the last result.
+            Task<RpcResult<T>> reading = RefreshAsync(reader, method, request, lookup, key);
+            last = last is not null && await DetectOutageAsync(reading, request.Token) ? Find(key, lookup.Settings.Config) : null;
+            if (last is null) return await reading;
+        }
+
+        (lookup.UsesLastResult, lookup.IsStorable) = (true, false);
+        return RpcResult<T>.Ok((T)_overlay.Apply(last, request.Datacenter));
+    }
+
+    /// <summary>Waits until a read has a server's reply, or the servers turn out to be unavailable. Returns true for the latter.</summary>
+    private async ValueTask<bool> DetectOutageAsync<T>(Task<RpcResult<T>> reading, string token)
+    {
+        while (!reading.IsCompleted)
+        {
+            await ((Task)reading).WaitAsync(OutageProbe.OverdueAfter, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (reading.IsCompleted) break;
+            Task<bool> confirming = _probe.ConfirmOutageAsync(token);
+            await Task.WhenAny(reading, confirming);
+            if (!reading.IsCompleted && await confirming) return true;
+        }
+
+        return (await reading).Error is { } error
+            && (OutageProbe.ProvesOutage(error) || (OutageProbe.SuggestsOutage(error) && await _probe.ConfirmOutageAsync(token)));
+    }
+
+    private async Task<RpcResult<T>> RefreshAsync<TRequest, T>(
+        CatalogReader reader, ServiceMethod<TRequest, T> method, TRequest request, DnsLookup lookup, CacheKey key)
+        where TRequest : QueryRequest
+    {
+        LastResultTable table = _table;
+        long readAt = time.GetTimestamp();
+        RpcResult<T> result = await reader.QueryServersAsync(method, request, lookup);
+        if (result.Error is null) _probe.NoteReply();
+        if (result.Error is { } error)
+        {
+            if (RpcErrors.IsTokenNotFound(error)) _table = new LastResultTable(BytesMax);
+            else if (RpcErrors.IsPermissionDenied(error) || ZoneResult.Create(error).Kind == ZoneResultKind.Unknown) table.Remove(key);
+        }
+        else if (SelectRetained(result.Value) is { } value)
+        {
+            long bytes = table.Find(key) is { } known && HasSameRows(known.Value, value)
+                ? known.Bytes : EncodedSize.Measure(method, RpcResult<T>.Ok((T)value));
+            table.Set(key, new LastResult(value, bytes, readAt, result.Meta.LastContact));
+        }
+        else
+        {
+            table.Remove(key);
+        }
+
+        return result;
+    }
+
+    private object? Find(in CacheKey key, DnsConfig dns)
+    {
+        if (_table.Find(key) is not { } last) return null;
+        TimeSpan age = time.GetElapsedTime(last.ReadAt);
+        return age <= dns.StaleIfError && age + last.Lag <= dns.MaxStale ? last.Value : null;
+    }
+
+    /// <summary>Returns the part of a result that DNS needs. Null for an empty result, because unknown names are unbounded.</summary>
+    private static object? SelectRetained(object? value) => value switch
+    {
+        NodeServiceList { Node: { } node } => new NodeServiceList(node, null),
+        PreparedQueryExecuteResponse { Nodes.Count: > 0 } or IReadOnlyList<object> { Count: > 0 } or string { Length: > 0 } => value,
+        _ => null,
+    };
+
+    private static bool HasSameRows(object known, object value) => (known, value) switch
+    {
+        (PreparedQueryExecuteResponse left, PreparedQueryExecuteResponse right) => left.HasSameRows(right),
+        (NodeServiceList left, NodeServiceList right) => ReferenceEquals(left.Node, right.Node),
+        _ => ReferenceEquals(known, value),
+    };
+
+    private static CacheKey GetKey(string method, QueryRequest request) => request switch
+    {
+        ServiceSpecificRequest service => CacheKeys.ForService(method, request.Datacenter, service),
+        NodeSpecificRequest node => CacheKeys.ForNode(method, request.Datacenter, node),
+        PreparedQueryExecuteRequest query => CacheKeys.ForQuery(method, request.Datacenter, query),
+        DcSpecificRequest nodes => CacheKeys.ForDatacenter(method, request.Datacenter, nodes),
+        DatacentersRequest datacenters => CacheKeys.ForAll(method, request.Datacenter, datacenters),
+        _ => throw new ArgumentException($"{method} has no key for its last results.", nameof(request)),
+    };
+}
