@@ -23,7 +23,7 @@ internal static partial class EnvoyRules
         ];
         if (resources.Dynamic.Intentions is { } intentions)
         {
-            decoded.Add(ProtoDecoder.Decode(intentions.Type.Message, intentions.Rules.Resource.Encoded));
+            decoded.Add(ProtoDecoder.Decode(intentions.Type.Message, intentions.Rules.Encoded));
             decoded.Add(ProtoDecoder.Decode(ResourceType.Listener.Message, intentions.CreateListener(generation: 1).Encoded));
         }
 

@@ -39,8 +39,8 @@ internal sealed class FakeSnapshot : IMeshSnapshot, IDisposable
     public MeshAgent Agent { get; set; } =
         new("dc1", "consul.", "", "127.0.160.2", ConnectEnabled: true, IntentionsAllowByDefault: true, SupportsIPv6: true);
 
-    /// <summary>Issues the certificate for a leaf query.</summary>
-    public Func<MeshQuery, IssuedCert> Issue { get; init; } = static _ => new IssuedCert { CertPem = "CERTIFICATE", PrivateKeyPem = "KEY" };
+    /// <summary>Issues the certificate for a leaf query, or returns null if the CA cannot sign.</summary>
+    public Func<MeshQuery, IssuedCert?> Issue { get; init; } = static _ => new IssuedCert { CertPem = "CERTIFICATE", PrivateKeyPem = "KEY" };
 
     public ClusterState State => _store.Current;
 

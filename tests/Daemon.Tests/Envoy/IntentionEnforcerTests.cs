@@ -4,6 +4,7 @@ using Consul.Fast.Daemon.Envoy.Peers;
 using Consul.Fast.Daemon.Envoy.Rbac;
 using Consul.Fast.Daemon.Envoy.Resources;
 using Consul.Fast.Daemon.Envoy.Schema;
+using Consul.Fast.Daemon.Envoy.Sidecar;
 using Consul.Fast.Daemon.Pki.Mesh;
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.ConfigEntries.Core;
@@ -70,6 +71,8 @@ public sealed class IntentionEnforcerTests : IDisposable
                 .FirstOrDefault(request => request.IsAllowedBy(before) && !request.IsAllowedBy(after));
             if (loser is not null && !summary.MayLoseAccess(next)) Assert.Fail($"{loser} has lost access:\n{before}\n{after}");
             if (!isHttp && nextDefault == defaultAllow) Assert.Equal(loser is not null, summary.MayLoseAccess(next));
+            Assert.Equal(
+                summary.MayLoseAccess(next), PublicListener.DescribePart(summary).Digest.MayLoseAccess(PublicListener.DescribePart(next)));
             Assert.False(summary.MayLoseAccess(summary) || AccessSummary.DenyAll.MayLoseAccess(next));
         },
         rounds: 300);

@@ -123,8 +123,8 @@ internal static class RecordedResources
         string prefix = (string)manager["stat_prefix"]!;
         manager["upgrade_configs"] = new JsonArray(new JsonObject { ["upgrade_type"] = "websocket" });
 
-        // Of the recorded upstreams, only api has a router.
-        if (HasFilter("rbac") || (manager.ContainsKey("rds") && prefix.Split('.') is ["upstream", "api", ..] or [not "upstream", ..]))
+        // Destinations are routed by host, not by path.
+        if (HasFilter("rbac") || HasUpstreamRoutes(manager) || (manager.ContainsKey("rds") && prefix.Split('.') is not ["upstream", "destination", ..]))
             manager["normalize_path"] = true;
         if (HasUpstreamRoutes(manager) && manager.Remove("route_config", out JsonNode? routes))
         {

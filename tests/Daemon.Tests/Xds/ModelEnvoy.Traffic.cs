@@ -111,7 +111,9 @@ internal sealed partial class ModelEnvoy
         JsonNode? rules = host["typed_per_filter_config"]?["envoy.filters.http.rbac"]!["rbac"]!["rules"] ?? FindFilter("rbac")?["rules"];
         RbacModel verified = request with
         {
-            Tokens = request.Tokens.Where(token => FindFilter("jwt_authn")?["providers"]![token.Key] is not null).ToDictionary(),
+            // Only the key files have the keys that signed the tokens.
+            Tokens = request.Tokens
+                .Where(token => FindFilter("jwt_authn")?["providers"]![token.Key]?["local_jwks"]!["filename"] is not null).ToDictionary(),
         };
         if (rules is not null && !verified.IsAllowedBy(rules)) return Denied;
         return Items(host, "routes").FirstOrDefault(route => path.StartsWith((string)route["match"]!["prefix"]!, StringComparison.Ordinal)) is { } found

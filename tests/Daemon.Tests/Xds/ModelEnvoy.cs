@@ -27,6 +27,9 @@ internal sealed partial class ModelEnvoy
     /// <summary>The text that makes a resource invalid.</summary>
     public string RejectedText { get; set; } = Invalid;
 
+    /// <summary>A file that the error names if a rejected response refers to it, or null.</summary>
+    public string? NamedFile { get; set; }
+
     public bool IsWarming => _awaited.Count > 0;
 
     public IReadOnlyDictionary<string, XdsResource> this[ResourceType type] => _held[type];
@@ -45,6 +48,10 @@ internal sealed partial class ModelEnvoy
         Request(ResourceType.Listener);
         Subscribe(ResourceType.Listener, ResourceType.Route);
     }
+
+    /// <summary>Changes the versions of the held listeners, as if another server had sent them.</summary>
+    public void ChangeListenerVersions(Func<string, string> change) => _held[ResourceType.Listener] = _held[ResourceType.Listener]
+        .ToDictionary(static pair => pair.Key, pair => pair.Value with { Version = change(pair.Value.Version) });
 
     /// <summary>Subscribes to the secrets and the rules of a sidecar with dynamic updates.</summary>
     public void SubscribeToDynamicResources()
@@ -72,7 +79,8 @@ internal sealed partial class ModelEnvoy
         ResourceType type = response.Type;
         var reply = new DeltaRequest { TypeUrl = type.Url, Nonce = response.Nonce };
         XdsResource[] valid = [.. response.Resources.Where(resource => !GetText(resource).Contains(RejectedText, StringComparison.Ordinal))];
-        if (valid.Length < response.Resources.Count) reply.Error = Invalid;
+        if (valid.Length < response.Resources.Count)
+            reply.Error = NamedFile is { } file && response.Resources.Any(each => GetText(each).Contains(file)) ? $"Invalid path: {file}" : Invalid;
         if (valid.Length == response.Resources.Count || type == ResourceType.Cluster || type == ResourceType.Listener)
             Apply(response with { Resources = valid });
 

@@ -49,8 +49,10 @@ public sealed class GatewayTests(SecuredMesh mesh) : IClassFixture<SecuredMesh>
         await WriteAsync("config", """{"Kind":"service-intentions","Name":"billing","Sources":[{"Name":"checkout","Action":"allow"}]}""");
         await envoy.FollowAsync(() => ReadListener().Contains("/svc/checkout", StringComparison.Ordinal));
         await Until.True(() => mesh.Client.Output.Contains("omitting vault"), "the agent logs the omitted service");
+
+        // The service has a cluster while its signing request waits for the CA's rate limit.
+        await envoy.FollowAsync(() => envoy[DeltaClient.Clusters].Count == 1);
         Assert.DoesNotContain("vault.default", ReadListener(), StringComparison.Ordinal);
-        Assert.Single(envoy[DeltaClient.Clusters]);
 
         string ReadListener() => AsText(envoy[DeltaClient.Listeners].Values.Single());
     }

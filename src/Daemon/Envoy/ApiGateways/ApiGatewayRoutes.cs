@@ -67,7 +67,7 @@ internal sealed class ApiGatewayRoutes(ProxyContext proxy, IReadOnlyDictionary<s
             ? BackendChains.Split([.. services.Select(service => (service, chains[service.Name]))])
             : chains[only?.Name ?? ((IGatewayRoute)route).ServiceNames.First()];
         var definition = new ServiceRoute(new(HttpRouteTranslation.ToMatch(match)), HttpRouteTranslation.ToDestination(rule, only));
-        JsonObject created = new ChainRoutes(chain, proxy.Version).Create(new(definition, chain.StartNode));
+        JsonObject created = new ChainRoutes(chain, proxy).Create(new(definition, chain.StartNode));
         if (services.Count > 0) return created;
 
         // Without a route, the rule's requests would reach the service of a less specific rule.

@@ -11,6 +11,13 @@ namespace Consul.Fast.Daemon.Envoy.Common;
 /// <param name="clusterName">Names the cluster of a target. Null for the names of <see cref="ChainClusters"/>.</param>
 internal sealed class ChainRoutes(CompiledDiscoveryChain chain, EnvoyVersion version, Func<DiscoveryTarget, string>? clusterName = null)
 {
+    private readonly bool _normalizesPaths;
+
+    /// <summary>Translates for a connection manager with <see cref="ConnectionManagers.WithNormalization"/>.</summary>
+    public ChainRoutes(CompiledDiscoveryChain chain, ProxyContext proxy, Func<DiscoveryTarget, string>? clusterName = null)
+        : this(chain, proxy.Version, clusterName) =>
+        _normalizesPaths = proxy.Mesh.Http?.Incoming?.RequestNormalization is not { InsecureDisablePathNormalization: true };
+
     /// <summary>The router's routes, or one route for all requests if the chain has no router.</summary>
     public IReadOnlyList<DiscoveryRoute> Definitions => chain.GetNode(chain.StartNode).Routes ?? [new(null, chain.StartNode)];
 
@@ -23,6 +30,8 @@ internal sealed class ChainRoutes(CompiledDiscoveryChain chain, EnvoyVersion ver
         DiscoveryGraphNode next = chain.GetNode(definition.NextNode);
         ServiceRouteDestination destination = definition.Definition?.Destination ?? new();
         ServiceRouteHttpMatch match = definition.Definition?.Match?.Http ?? new();
+        if (_normalizesPaths)
+            match = match with { PathExact = RoutePaths.Normalize(match.PathExact), PathPrefix = RoutePaths.Normalize(match.PathPrefix) };
         JsonObject action = next.Splits is { } splits
             ? new JsonObject { ["weighted_clusters"] = WeightedClusters(splits) } : new JsonObject { ["cluster"] = NameCluster(next) };
 

@@ -40,7 +40,7 @@ internal sealed class ProxyLayoutBuilder
         _assignments.AddRange(_clusters[^1].Children.Select(assignment));
     }
 
-    public void AddListener(JsonObject listener) => _listeners.Add(XdsResource.Create(ResourceType.Listener, listener));
+    public void AddListener(JsonObject listener) => _listeners.Add(XdsResource.CreateListener(listener, access: null));
 
     public void AddListener(XdsResource listener) => _listeners.Add(listener);
 

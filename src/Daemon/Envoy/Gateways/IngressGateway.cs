@@ -102,7 +102,7 @@ internal sealed class IngressGateway(ProxyContext proxy, IngressGatewayConfigEnt
         // Clients include the port in the Host header unless it is the default port.
         IEnumerable<string> withPort = backend.Hosts.Where(static host => !host.Contains(':', StringComparison.Ordinal))
             .Select(host => $"{host}:{port}").Where(domains.Add);
-        JsonArray routes = new ChainRoutes(backend.Chain, proxy.Version).CreateAll();
+        JsonArray routes = new ChainRoutes(backend.Chain, proxy).CreateAll();
         JsonObject host = Routes.VirtualHost(backend.Service.Name, routes, backend.Hosts.Concat(withPort));
         HeaderModifiers.Apply(host, backend.Service.RequestHeaders, backend.Service.ResponseHeaders, proxy.Version);
         return host;

@@ -21,6 +21,7 @@ internal sealed class TerminatingGateway(ProxyContext proxy)
     private readonly ProxyLayoutBuilder _layout = new();
     private readonly SortedDictionary<string, JsonObject> _chains = new(StringComparer.Ordinal);
     private readonly Dictionary<string, ChainAccess> _access = [];
+    private readonly List<string> _pending = [];
 
     public static ProxyLayout? Generate(ProxyContext proxy)
     {
@@ -41,24 +42,37 @@ internal sealed class TerminatingGateway(ProxyContext proxy)
         return gateway._layout.Build();
     }
 
-    /// <summary>Adds nothing unless the token can load the service's certificate, intentions and settings.</summary>
+    /// <summary>Adds no filter chain until the token has loaded the service's certificate, intentions and settings.</summary>
     private void AddService(LinkedService service, bool isInCatalog)
     {
         IMeshSnapshot snapshot = proxy.Snapshot;
         var certificate = new LeafQuery(service.Name);
+        var config = new CentralConfigQuery(service.Name);
+        var routing = new ConfigEntriesQuery(ConfigEntryKinds.ServiceResolver, service.Name);
         IssuedCert? leaf = snapshot.Get(certificate);
         if (snapshot.IsRejected(certificate)) proxy.Warn($"omitting {service.Name}; the gateway's token needs service:write on it");
         var access = InboundAccess.Load(snapshot, service.Name);
-        ServiceConfigResponse? settings = snapshot.Get(new CentralConfigQuery(service.Name));
-        IReadOnlyList<IConfigEntry>? resolvers = snapshot.Get(new ConfigEntriesQuery(ConfigEntryKinds.ServiceResolver, service.Name));
-        if (leaf is null || access is null || settings is null || resolvers is null) return;
-        if (JwtProviders.AreLoading(snapshot, access.Intentions) || IsBlockedByExtension(service.Name, settings)) return;
+        ServiceConfigResponse? settings = snapshot.Get(config);
+        IReadOnlyList<IConfigEntry>? resolvers = snapshot.Get(routing);
+        if (snapshot.IsRejected(certificate) || snapshot.IsRejected(config) || snapshot.IsRejected(routing)) return;
+        if (access is null && InboundAccess.IsRejected(snapshot, service.Name)) return;
+        if (settings is not null && IsBlockedByExtension(service.Name, settings)) return;
+        if (access is null || settings is null || resolvers is null || JwtProviders.AreLoading(snapshot, access.Intentions))
+        {
+            _pending.Add(service.Name);
+            return;
+        }
 
         if (service is { CaFile: "", Sni.Length: > 0 }) proxy.Warn($"ignoring the SNI of {service.Name}; TLS requires CAFile");
         var enforcer = new IntentionEnforcer(snapshot, access, proxy.Mesh, proxy.Version);
         var backend = new TerminatedService(service, AppProtocols.Read(proxy, service.Name, settings), leaf, enforcer, access.Peers);
         if (ExportedRedirects.FindServerNames(snapshot, service.Name, backend.IsHttp ? TrustedPeers.None : access.Peers) is not { } names)
+        {
+            if (snapshot.IsLoading(new ConfigEntriesQuery(ConfigEntryKinds.ServiceResolver))) _pending.Add(service.Name);
             return;
+        }
+
+        int chainCount = _access.Count;
         if (backend.IsHttp) JwksClusters.Add(_layout, proxy, enforcer.Providers);
         if (isInCatalog) AddInstances(backend, resolvers is [ServiceResolverConfigEntry resolver] ? resolver : new(), names);
         foreach (DestinationAddress address in DestinationAddress.FindAll(proxy, service.Name, settings.Destination))
@@ -68,6 +82,8 @@ internal sealed class TerminatingGateway(ProxyContext proxy)
             _layout.AddCluster(cluster);
             AddChain(address.Sni, backend, action: []);
         }
+
+        if (leaf is null && _access.Count > chainCount) _pending.Add(service.Name);
     }
 
     /// <summary>An extension of a linked service applies to the gateway only if it names the gateway's kind.</summary>
@@ -125,15 +141,16 @@ internal sealed class TerminatingGateway(ProxyContext proxy)
             _layout.AddRoutes(Routes.Configuration(proxy, name, Routes.VirtualHost(name, new JsonArray(Routes.Route(action)))));
         }
 
+        // Like the cluster, the chain belongs to the first service if a subset and a service with a dot have the same name.
+        ChainAccess access = backend.Enforcer.Describe(proxy.Roots, backend.IsHttp) with { Service = backend.Link.Name };
+        if (!_access.TryAdd(name, access) || backend.Leaf is null) return;
         JsonObject chain = Listeners.FilterChain(backend.IsHttp
             ? ConnectionManagers.WithRds(proxy, stats, protocol, name).WithTracing(proxy)
                 .WithClientCertificate(proxy, protocol, backend.Peers)
             : Listeners.TcpProxy(stats, name));
         chain["transport_socket"] = TlsContexts.MeshDownstream(proxy, backend.Leaf, backend.Peers);
         backend.Enforcer.Protect(chain, backend.IsHttp);
-        // Like the cluster, the chain belongs to the first service if a subset and a service with a dot have the same name.
-        _chains.TryAdd(name, chain.ForServerNames([name, .. otherServerNames]));
-        _access.TryAdd(name, backend.Enforcer.Describe(proxy.Roots, backend.IsHttp));
+        _chains.Add(name, chain.ForServerNames([name, .. otherServerNames]));
     }
 
     private JsonObject OriginateTls(LinkedService service)
@@ -159,12 +176,14 @@ internal sealed class TerminatingGateway(ProxyContext proxy)
         IEnumerable<JsonObject> chains = _chains.Values.Select(static chain => chain.DeepClone().AsObject())
             .Append(Listeners.FilterChain(Listeners.TcpProxy($"terminating_gateway.{name}", cluster: "")));
         JsonObject listener = Listeners.Create(name, address.Address, address.Port, Listeners.Inbound, chains);
-        _layout.AddListener(XdsResource.CreateListener(listener.WithTlsInspector().WithAccessLogs(proxy), new ListenerAccess(_access)));
+        var access = new ListenerAccess(_access) { Pending = _pending };
+        _layout.AddListener(XdsResource.CreateListener(listener.WithTlsInspector().WithAccessLogs(proxy), access));
     }
 
     /// <summary>A linked service, with the identity and the intentions that all its filter chains share.</summary>
+    /// <param name="Leaf">Null until the CA has signed it.</param>
     private sealed record TerminatedService(
-        LinkedService Link, string Protocol, IssuedCert Leaf, IntentionEnforcer Enforcer, TrustedPeers Peers)
+        LinkedService Link, string Protocol, IssuedCert? Leaf, IntentionEnforcer Enforcer, TrustedPeers Peers)
     {
         public bool IsHttp => AppProtocols.IsHttp(Protocol);
     }

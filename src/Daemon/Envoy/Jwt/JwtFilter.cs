@@ -43,6 +43,11 @@ internal static class JwtFilter
         },
     };
 
+    /// <summary>Returns the providers of an HTTP filter by name, or null if it is another filter.</summary>
+    public static JsonObject? FindProviders(JsonObject filter) =>
+        ProtoJson.GetMessageName(filter["typed_config"]) == $"envoy.extensions.filters.{Name}.v3.JwtAuthentication"
+            ? filter["typed_config"]!["providers"] as JsonObject : null;
+
     private static string GetPayloadKey(JwtProviderConfigEntry provider) => $"jwt_payload_{provider.Name}";
 
     private static JsonObject VerifyIfPresent(JwtProviderConfigEntry provider) => Combine(

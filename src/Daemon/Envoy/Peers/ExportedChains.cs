@@ -71,7 +71,7 @@ internal sealed class ExportedChains(ProxyLayoutBuilder layout, ProxyContext pro
         if (Load(new GatewayLeafQuery()) is not { } leaf) return null;
 
         AddClusters(chain, leaf);
-        JsonArray routes = new ChainRoutes(chain, proxy.Version, NameCluster).CreateAll();
+        JsonArray routes = new ChainRoutes(chain, proxy, NameCluster).CreateAll();
         layout.AddRoutes(Routes.Configuration(proxy, service, Routes.VirtualHost(service, routes)));
         JsonObject manager = ConnectionManagers.WithRds(proxy, statPrefix, chain.Protocol, service);
         JsonObject filterChain = Listeners.FilterChain(

@@ -17,11 +17,12 @@ internal sealed class PendingCertificates(IMeshSnapshot snapshot) : IMeshSnapsho
 
     public MeshAgent Agent => snapshot.Agent;
 
-    /// <summary>If a cluster or listener has the placeholder, only the endpoints remain, because the others depend on each other.</summary>
+    /// <summary>If a cluster or listener has the placeholder, withholds all of them and the routes, which depend on each other.</summary>
     public static ProxyResources Withhold(ProxyResources resources) =>
         !resources.Clusters.Items.Concat(resources.Listeners.Items).Any(HasPlaceholder) ? resources
         : new ProxyResources(ResourceSet.Empty, resources.Endpoints, ResourceSet.Empty, ResourceSet.Empty)
         {
+            Dynamic = resources.Dynamic,
             IsPartial = true,
             Withheld = new ResourceSet(resources.Listeners.Items.Where(static listener => listener.Access is not null)),
         };

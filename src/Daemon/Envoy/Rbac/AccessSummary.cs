@@ -10,27 +10,29 @@ internal sealed class AccessSummary(bool defaultAllow, IReadOnlyDictionary<RbacS
     /// <summary>The matcher of a policy that applies to every connection and request.</summary>
     public const string Everything = """{"any":true}""";
 
-    private readonly bool _defaultAllow = defaultAllow;
-    private readonly IReadOnlyDictionary<RbacSource, string[]> _exceptions = exceptions;
-
     public static AccessSummary DenyAll { get; } = new(defaultAllow: false, new Dictionary<RbacSource, string[]>());
+
+    public bool AllowsByDefault => defaultAllow;
+
+    public IReadOnlyDictionary<RbacSource, string[]> Exceptions => exceptions;
 
     /// <summary>Returns false only if <paramref name="next"/> allows everything that these rules allow.</summary>
     public bool MayLoseAccess(AccessSummary next)
     {
-        if (_defaultAllow != next._defaultAllow) return _defaultAllow || _exceptions.Values.Any(static allowed => allowed.Length > 0);
-        return _exceptions.Keys.Concat(next._exceptions.Keys).Any(source =>
-            _defaultAllow ? !Covers(Find(source), next.Find(source)) : !Covers(next.Find(source), Find(source)));
+        if (AllowsByDefault != next.AllowsByDefault)
+            return AllowsByDefault || Exceptions.Values.Any(static allowed => allowed.Length > 0);
+        return Exceptions.Keys.Concat(next.Exceptions.Keys).Any(source =>
+            AllowsByDefault ? !Covers(Find(source), next.Find(source)) : !Covers(next.Find(source), Find(source)));
     }
 
     /// <summary>Returns a text that is equal for equal rules.</summary>
-    public string Format() => string.Join('\n', _exceptions
+    public string Format() => string.Join('\n', Exceptions
         .Select(static pair => $"{pair.Key.PeerDomain}/{pair.Key.Name}={string.Join(',', pair.Value)}")
-        .Order(StringComparer.Ordinal).Prepend(_defaultAllow ? "allow" : "deny"));
+        .Order(StringComparer.Ordinal).Prepend(AllowsByDefault ? "allow" : "deny"));
 
     private static bool Covers(string[] matchers, string[] others) => matchers.Contains(Everything) || !others.Except(matchers).Any();
 
     private string[] Find(RbacSource source) =>
-        _exceptions.GetValueOrDefault(source) ?? _exceptions.GetValueOrDefault(RbacSource.All(source.PeerDomain))
-        ?? (_defaultAllow && source.PeerDomain.Length > 0 ? [Everything] : []);
+        Exceptions.GetValueOrDefault(source) ?? Exceptions.GetValueOrDefault(RbacSource.All(source.PeerDomain))
+        ?? (AllowsByDefault && source.PeerDomain.Length > 0 ? [Everything] : []);
 }

@@ -16,4 +16,8 @@ internal sealed record InboundAccess(IReadOnlyList<Intention> Intentions, Truste
         TrustedPeers? peers = matches.HasPeers ? snapshot.Get(new TrustedPeersQuery(new ConsumerBundlesQuery(service))) : TrustedPeers.None;
         return peers is null ? null : new InboundAccess(matches.Intentions, peers);
     }
+
+    /// <summary>Returns whether <see cref="Load"/> fails because a query is denied, rather than loading.</summary>
+    public static bool IsRejected(IMeshSnapshot snapshot, string service) => snapshot.IsRejected(new IntentionsQuery(service))
+        || (snapshot.Get(new IntentionsQuery(service)) is { HasPeers: true } && snapshot.IsRejected(new ConsumerBundlesQuery(service)));
 }

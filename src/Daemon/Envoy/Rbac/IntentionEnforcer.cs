@@ -60,10 +60,8 @@ internal sealed class IntentionEnforcer(IMeshSnapshot snapshot, InboundAccess ac
     /// <summary>Returns whom a filter chain admits after <see cref="Protect"/>.</summary>
     public ChainAccess Describe(IndexedCARoots roots, bool isHttp) => new(
         Summarize(isHttp),
-        [
-            .. roots.Roots.Select(static root => root.RootCert), .. access.Peers.Items.SelectMany(static peer => peer.Roots),
-            .. (isHttp ? Providers : []).Select(static provider => JwtFilter.Create([provider]).ToJsonString()),
-        ]);
+        [.. roots.Roots.Select(static root => root.RootCert), .. access.Peers.Items.SelectMany(static peer => peer.Roots)],
+        isHttp ? Providers : []);
 
     private void ProtectRequests(JsonObject manager, JsonObject rules)
     {

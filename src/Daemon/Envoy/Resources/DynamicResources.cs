@@ -16,7 +16,8 @@ internal sealed record DynamicResources(XdsResource? Roots, XdsResource? Leaf, D
 /// <param name="Type">The type of the rules: a route configuration for HTTP, and an extension config for TCP.</param>
 /// <param name="DenyAll">Replaces <paramref name="Rules"/> if Envoy rejects them.</param>
 /// <param name="Listener">The listener's JSON text, without the name of its first filter chain, which enforces the rules.</param>
-internal sealed record DynamicIntentions(ResourceType Type, RuleSet Rules, RuleSet DenyAll, string Listener)
+/// <param name="Access">Whom the listener admits with its rules and roots.</param>
+internal sealed record DynamicIntentions(ResourceType Type, XdsResource Rules, XdsResource DenyAll, string Listener, ListenerAccess Access)
 {
     /// <summary>Encodes the listener. Envoy drains the filter chain when its name, which contains the generation, changes.</summary>
     public XdsResource CreateListener(ulong generation)
@@ -24,17 +25,8 @@ internal sealed record DynamicIntentions(ResourceType Type, RuleSet Rules, RuleS
         JsonObject listener = JsonNode.Parse(Listener)!.AsObject();
         ListenerJson.GetFilterChains(listener).First()["name"] = $"intentions-{generation}";
 
-        // The rules are not part of the listener, so a chain loses access exactly when it must drain.
-        var access = new ListenerAccess(ListenerJson.GetFilterChains(listener)
-            .ToDictionary(static chain => (string?)chain["name"] ?? "", static _ => ChainAccess.Unchecked));
-        return XdsResource.CreateListener(listener, access).WithGeneration(generation);
+        // The rules and the roots have their own versions, so that they can change without the listener.
+        XdsResource encoded = XdsResource.CreateListener(listener, Access.WithChains(static _ => ChainAccess.Unchecked));
+        return encoded.WithGeneration(generation) with { Access = Access };
     }
-}
-
-/// <summary>Encoded RBAC rules, and what they allow. The resource alone determines equality.</summary>
-internal sealed record RuleSet(XdsResource Resource, AccessSummary Access)
-{
-    public bool Equals(RuleSet? other) => Resource.Equals(other?.Resource);
-
-    public override int GetHashCode() => Resource.GetHashCode();
 }

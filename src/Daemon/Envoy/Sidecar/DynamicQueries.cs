@@ -38,6 +38,7 @@ internal sealed record RootsSecretQuery : DerivedQuery<XdsResource>
             ? XdsResource.Create(
                 ResourceType.Secret,
                 new JsonObject { ["name"] = DynamicUpdates.RootsSecret, ["validation_context"] = TlsContexts.Trust(roots) })
+                .WithAccess(PublicListener.DescribePart(AccessSummary.DenyAll, [.. roots.Roots.Select(static root => root.RootCert)]))
             : null;
 }
 

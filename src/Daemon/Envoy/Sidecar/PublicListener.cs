@@ -32,15 +32,16 @@ internal sealed class PublicListener(ProxyContext proxy, IssuedCert leaf, Inboun
 
     private bool IsPermissive => proxy.Service.Proxy.MutualTlsMode == "permissive";
 
+    /// <summary>Describes the rules or the roots that a dynamic listener loads separately.</summary>
+    public static ListenerAccess DescribePart(AccessSummary rules, params IReadOnlyList<string> roots) =>
+        new(new Dictionary<string, ChainAccess> { [Name] = new(rules, roots, []) });
+
     /// <summary>Creates a listener that contains its certificates and rules.</summary>
     public XdsResource CreateInline()
     {
         JsonObject listener = proxy.Config.Text(EscapeHatch.PublicListenerKey) is { Length: > 0 } json
             ? CreateCustomListener(json) : CreateListener(CreateInlineChain());
-        var chains = new Dictionary<string, ChainAccess> { [Name] = _enforcer.Describe(proxy.Roots, IsHttp) };
-        if (ListenerJson.GetFilterChains(listener).Any(static chain => chain["transport_socket"] is null))
-            chains["plaintext"] = ChainAccess.Unchecked;
-        return XdsResource.CreateListener(listener, new ListenerAccess(chains));
+        return XdsResource.CreateListener(listener, Describe(listener));
     }
 
     /// <summary>Creates a listener that loads its rules from a separate resource, and that resource.</summary>
@@ -55,12 +56,22 @@ internal sealed class PublicListener(ProxyContext proxy, IssuedCert leaf, Inboun
         // A stream encodes the listener for each generation, and must not be the first to find an error.
         ProtoJson.Encode(ResourceType.Listener.Message, listener);
         ResourceType type = IsHttp ? ResourceType.Route : ResourceType.ExtensionConfig;
+        ListenerAccess admitted = Describe(listener);
         return new DynamicIntentions(
-            type, new RuleSet(Encode(_enforcer.BuildRules(IsHttp)), _enforcer.Summarize(IsHttp)),
-            new RuleSet(Encode(rules: []), AccessSummary.DenyAll), listener.ToJsonString());
+            type, Encode(_enforcer.BuildRules(IsHttp), admitted.Chains[Name].Rules), Encode(rules: [], AccessSummary.DenyAll),
+            listener.ToJsonString(), admitted);
 
-        XdsResource Encode(JsonObject rules) =>
-            XdsResource.Create(type, IsHttp ? CreateRoutes(routeName, rules) : RbacFilters.CreateExtensionConfig(rules));
+        XdsResource Encode(JsonObject rules, AccessSummary summary) =>
+            XdsResource.Create(type, IsHttp ? CreateRoutes(routeName, rules) : RbacFilters.CreateExtensionConfig(rules))
+                .WithAccess(DescribePart(summary));
+    }
+
+    private ListenerAccess Describe(JsonObject listener)
+    {
+        var chains = new Dictionary<string, ChainAccess> { [Name] = _enforcer.Describe(proxy.Roots, IsHttp) };
+        if (ListenerJson.GetFilterChains(listener).Any(static chain => chain["transport_socket"] is null))
+            chains["plaintext"] = ChainAccess.Unchecked;
+        return new ListenerAccess(chains);
     }
 
     private JsonObject CreateCustomListener(string json)

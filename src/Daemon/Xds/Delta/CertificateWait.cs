@@ -23,13 +23,12 @@ internal sealed class CertificateWait(AdsStream stream, IProxyOrigin origin, Res
     public ServedProxy? Proxy => _watch.Value is { Error: null } proxy ? proxy : null;
 
     /// <summary>Call after each update of the core.</summary>
-    public void EnforceIntentions(WithheldListeners listeners, string service)
+    public void EnforceIntentions(ListenerGuard guard, string service)
     {
-        if (!listeners.HasOutdated) return;
+        if (!guard.IsDenyWaiting) return;
         if (_isOverdue)
         {
-            stream.Warn("removing a listener until the CA has signed its certificate, because its intentions may deny a source");
-            listeners.StartRemoving();
+            guard.StopWaitingForCertificate();
         }
         else if (_timer is null)
         {

@@ -150,7 +150,7 @@ internal sealed class DeltaSession(AdsStream stream, Func<AdsStream, AdsNode, IP
         if (interim is null) return false;
         Admit(caller, interim.Registration);
         _core.Update(interim.Resources!);
-        _wait.EnforceIntentions(_core.Withheld, GetService(interim.Registration));
+        _wait.EnforceIntentions(_core.Guard, GetService(interim.Registration));
         return true;
     }
 

@@ -100,9 +100,9 @@ public sealed partial class DynamicUpdatesTests : SidecarFixture
     {
         Configure($$"""{ {{Enabled}}, "protocol":"{{protocol}}" }""");
         DynamicIntentions intentions = Generate()!.Dynamic.Intentions!;
-        foreach (RuleSet rules in new[] { intentions.Rules, intentions.DenyAll })
+        foreach (XdsResource rules in new[] { intentions.Rules, intentions.DenyAll })
         {
-            JsonNode? found = At(ProtoDecoder.Decode(intentions.Type.Message, rules.Resource.Encoded), path);
+            JsonNode? found = At(ProtoDecoder.Decode(intentions.Type.Message, rules.Encoded), path);
             AssertJson("{}", protocol == "tcp" ? found : At(found!["envoy.filters.http.rbac"], "rbac.rules"));
         }
     }
@@ -125,43 +125,48 @@ public sealed partial class DynamicUpdatesTests : SidecarFixture
         Configure($$"""{ {{Enabled}}, "protocol":"http" }""");
         AddUpstream("public_listener");
         DynamicIntentions intentions = Generate()!.Dynamic.Intentions!;
-        Assert.Equal([intentions.Rules.Resource.Name], intentions.CreateListener(0).Children);
-        Assert.NotEqual(Assert.Single(Names(ResourceType.Route)), intentions.Rules.Resource.Name);
+        Assert.Equal([intentions.Rules.Name], intentions.CreateListener(0).Children);
+        Assert.NotEqual(Assert.Single(Names(ResourceType.Route)), intentions.Rules.Name);
     }
 
     [Fact]
-    public void Rejected_rules_are_replaced_by_rules_that_deny_all_and_then_by_no_listener()
+    public void Rejected_rules_that_remove_access_are_replaced_by_rules_that_deny_all_and_then_by_no_listener()
     {
         Start();
         Allow("a", "b");
         Update();
         Reply(Take(Filters, generation: 0), "bad");
-        DeltaResponse denyAll = Take(Filters, generation: 1);
+        Assert.Equal((0, 1), (_responses.Count, _core.RejectedCount));
+
+        Allow("c");
+        Update();
+        Reply(Take(Filters, generation: 1), "bad");
+        DeltaResponse denyAll = Take(Filters, generation: 2);
         AssertJson("{}", At(ProtoDecoder.Decode(Filters.Message, denyAll.Resources[0].Encoded), "typed_config.rules"));
         Reply(denyAll);
-        Reply(Take(Listeners, generation: 1));
+        Reply(Take(Listeners, generation: 2));
         Assert.Equal(1, _core.RejectedCount);
 
         Allow("b");
         Update();
-        Reply(Take(Filters, generation: 1));
+        Reply(Take(Filters, generation: 2));
         Assert.Equal((0, 0), (_responses.Count, _core.RejectedCount));
 
-        Allow("b", "c");
+        Allow("c");
         Update();
-        Reply(Take(Filters, generation: 1), "bad");
-        Reply(Take(Filters, generation: 2), "bad");
+        Reply(Take(Filters, generation: 3), "bad");
+        Reply(Take(Filters, generation: 4), "bad");
         Assert.StartsWith("public_listener", Assert.Single(Assert.Single(_responses).Removed), StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Rules_that_changed_between_streams_drain_the_chain_once(bool reportsRulesFirst)
+    public void Rules_that_removed_access_between_streams_drain_the_chain_once(bool reportsRulesFirst)
     {
         (XdsResource listener, XdsResource rules) = Start();
         _core = new DeltaCore(Assert.Fail);
-        Allow("a", "b");
+        Allow("b");
         Update();
         string listenerVersion = Generate()!.Dynamic.Intentions!.CreateListener(7).Version;
         DeltaRequest[] reports =
@@ -175,6 +180,21 @@ public sealed partial class DynamicUpdatesTests : SidecarFixture
         ReplyToAll();
         Reply(update);
         Reply(Take(Listeners, generation: 8));
+        Assert.Empty(_responses);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void New_allow_or_upgrade_between_streams_starts_no_generation(bool isUpgrade)
+    {
+        XdsResource rules = Start().Rules;
+        _core = new DeltaCore(Assert.Fail);
+        if (!isUpgrade) Allow("a", "b");
+        Update();
+        string version = isUpgrade ? rules.Version.Split('+')[0] : rules.Version;
+        Receive(new() { TypeUrl = Filters.Url, Subscribe = { rules.Name }, InitialVersions = { new(rules.Name, version) } });
+        Reply(Take(Filters, generation: 0));
         Assert.Empty(_responses);
     }
 

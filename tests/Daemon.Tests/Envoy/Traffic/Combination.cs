@@ -22,7 +22,16 @@ internal sealed record Combination(string Protocol, string Resolver, string Call
 
     public bool RequiresJwt { get; private init; }
 
-    public bool IsDynamic { get; private init; }
+    public bool IsDynamic { get; init; }
+
+    /// <summary>Whether another source, which is otherwise denied, is allowed. For HTTP, it needs a JWT whose key file is missing.</summary>
+    public bool AllowsPartner { get; init; }
+
+    /// <summary>Whether every proxy has an access log in a missing folder.</summary>
+    public bool LacksLogFolder { get; init; }
+
+    /// <summary>Whether the agents have no certificates, because the CA has not signed since they restarted.</summary>
+    public bool LacksCertificates { get; init; }
 
     public bool IsHttp => Protocol != "tcp";
 
@@ -50,6 +59,21 @@ internal sealed record Combination(string Protocol, string Resolver, string Call
 
         bool Toss() => random.Next(2) == 0;
     }
+
+    /// <summary>Changes an intention, a setting or the state of the CA.</summary>
+    public Combination Change(Random random) => random.Next(6) switch
+    {
+        0 => this with { Action = random.GetItems(["", "allow", "deny", IsHttp ? "public" : "deny"], 1)[0] },
+        1 => this with { Action = Action == "deny" ? "allow" : "deny" },
+        2 => this with { AllowsPartner = !AllowsPartner },
+        3 => this with { LacksLogFolder = !LacksLogFolder },
+        4 => this with { IsDynamic = !IsDynamic },
+        _ => this with { LacksCertificates = !LacksCertificates },
+    };
+
+    /// <summary>Returns whether the intentions evidently allow everything that those of an earlier combination allowed.</summary>
+    public bool Includes(Combination earlier) => (AllowsPartner || !earlier.AllowsPartner)
+        && (Action == earlier.Action || earlier.Action == "deny" || (Action == "allow" && !RequiresJwt));
 
     /// <summary>Decides a request as the manual describes intentions.</summary>
     public bool Allows(bool isPublic, bool hasToken) => Action switch

@@ -16,19 +16,53 @@ public sealed class CombinationTests
         {
             var features = Combination.Create(new Random(seed));
             using var mesh = new ModelMesh(features);
-            foreach ((string sent, string received) in features.IsHttp ? s_paths : [("", "")])
-            {
-                foreach (bool hasToken in features.RequiresJwt ? [false, true] : new[] { false })
-                {
-                    bool isPublic = received == "/public/a";
-                    string expected = features.Allows(isPublic, hasToken)
-                        ? ModelEnvoy.Arrival(FindPort(features, isPublic), received) : ModelEnvoy.Denied;
-                    string actual = mesh.Send(CreateRequest(sent, hasToken));
-                    Assert.True(expected == actual, $"{features}, path {sent}, token {hasToken}: expected {expected}, but {actual}");
-                }
-            }
+            AssertRequests(mesh, features, retained: features, $"{features}");
         },
         rounds: 200);
+
+    /// <summary>The proxies reconnect, reject access logs and key files, and wait for a CA that cannot sign.</summary>
+    [Fact]
+    public void Deny_always_applies_and_a_change_that_removes_no_access_fails_no_allowed_request() => Gen.Int.Holds(
+        static seed =>
+        {
+            var random = new Random(seed);
+            var features = Combination.Create(random);
+            using var mesh = new ModelMesh(features);
+            Combination? retained = features;
+            string history = $"{features}";
+            for (int step = 0; step < 6; step++)
+            {
+                Combination next = features.Change(random).Change(random);
+
+                // A documented limit: right after a switch to dynamic updates, a deny waits for the CA.
+                if (next.LacksCertificates && !features.IsDynamic) next = next with { IsDynamic = false };
+                bool reconnects = (next.LacksCertificates && !features.LacksCertificates) || next.IsDynamic != features.IsDynamic || random.Next(3) == 0;
+                mesh.Change(next, reconnects);
+                retained = !next.LacksCertificates ? next : next.Includes(features) ? retained : null;
+                (features, history) = (next, $"{history}\n{next}, reconnects {reconnects}");
+                AssertRequests(mesh, features, retained, history);
+            }
+        },
+        rounds: 100);
+
+    /// <param name="retained">The last combination with certificates; null if access may have been removed since.</param>
+    private static void AssertRequests(ModelMesh mesh, Combination features, Combination? retained, string history)
+    {
+        foreach ((string sent, string received) in features.IsHttp ? s_paths : [("", "")])
+        {
+            foreach (bool hasToken in features.RequiresJwt ? [false, true] : new[] { false })
+            {
+                bool isPublic = received == "/public/a", isAllowed = features.Allows(isPublic, hasToken);
+                string expected = isAllowed ? ModelEnvoy.Arrival(FindPort(features, isPublic), received) : ModelEnvoy.Denied;
+                string actual = mesh.Send(CreateRequest(sent, hasToken));
+
+                // Without certificates, a new allow may wait, and a deny may close a listener.
+                bool mayFail = retained?.Allows(isPublic, hasToken) != isAllowed;
+                if (actual != expected && (!mayFail || actual.StartsWith("arrived", StringComparison.Ordinal)))
+                    Assert.Fail($"path {sent}, token {hasToken}: expected {expected}, but {actual}\n{history}");
+            }
+        }
+    }
 
     private static int FindPort(Combination features, bool isPublic) => features.Resolver switch
     {

@@ -17,14 +17,15 @@ internal sealed class ModelMesh : IDisposable
     public const int CallerPort = 9000, DbPort = 8001, Db2Port = 8002, SubsetPort = 8003;
 
     private const int EastGatewayPort = 8443, WestGatewayPort = 8444, TerminatingPort = 8445, SidecarOffset = 13000;
-    private const string SubsetFilter = "Service.Meta.v == 1";
+    private const string SubsetFilter = "Service.Meta.v == 1", MissingKeys = "/missing/partner.json";
 
     private static readonly ModelCa s_east = new("east"), s_west = new("west");
 
-    private readonly Combination _features;
     private readonly FakeSnapshot _east;
     private readonly FakeSnapshot _west;
     private readonly List<ModelEnvoy> _proxies = [];
+    private readonly List<ProxyStream> _streams = [];
+    private Combination _features;
 
     public ModelMesh(Combination features)
     {
@@ -48,6 +49,15 @@ internal sealed class ModelMesh : IDisposable
 
     public string Send(RbacModel request) => _proxies[^1].Send(CallerPort, request);
 
+    /// <summary>Applies the changes of <see cref="Combination.Change"/> to the running proxies.</summary>
+    /// <param name="reconnects">Whether the changes happen between two streams.</param>
+    public void Change(Combination features, bool reconnects)
+    {
+        _features = features;
+        foreach (string service in new[] { "db", "db2" }) WriteIntentions(service);
+        foreach (ProxyStream stream in _streams) Serve(stream, reconnects);
+    }
+
     public void Dispose()
     {
         _east.Dispose();
@@ -59,8 +69,8 @@ internal sealed class ModelMesh : IDisposable
 
     private FakeSnapshot CreateCluster(ModelCa ca)
     {
-        var cluster = new FakeSnapshot { TrustDomain = ca.Domain, Issue = query => ca.Issue(query, _features.UsesVault) };
-        cluster.Agent = cluster.Agent with { IntentionsAllowByDefault = _features.AllowsByDefault, UsesDynamicUpdates = _features.IsDynamic };
+        var cluster = new FakeSnapshot { TrustDomain = ca.Domain, Issue = query => _features.LacksCertificates ? null : ca.Issue(query, _features.UsesVault) };
+        cluster.Agent = cluster.Agent with { IntentionsAllowByDefault = _features.AllowsByDefault };
         cluster.Set(new RootsQuery(), new IndexedCARoots("root", ca.Domain, [new CARoot { Id = "root", Active = true, RootCert = ca.RootPem }]));
         cluster.Set(new ServiceNamesQuery(), []);
         cluster.Set(new DatacentersQuery(), ["dc1"]);
@@ -91,13 +101,17 @@ internal sealed class ModelMesh : IDisposable
         (string own, string other) = _features.IsPeer ? ("west", "") : ("", "west");
         string action = _features.Action == "public"
             ? """ "Permissions":[{"Action":"allow","HTTP":{"PathPrefix":"/public/"}}] """ : $""" "Action":"{_features.Action}" """;
+        string partner = _features is { AllowsPartner: true, IsHttp: true }
+            ? """ "Permissions":[{"Action":"allow","HTTP":{"PathPrefix":"/"},"JWT":{"Providers":[{"Name":"partner"}]}}] """
+            : $""" "Action":"{(_features.AllowsPartner ? "allow" : "deny")}" """;
         _east.Write(
+            $$"""{"Kind":"jwt-provider","Name":"partner","Issuer":"partner","JSONWebKeySet":{"Local":{"Filename":"{{MissingKeys}}"} } }""",
             """{"Kind":"jwt-provider","Name":"sso","Issuer":"sso","JSONWebKeySet":{"Local":{"Filename":"/keys"}}}""",
             $$"""
             {"Kind":"service-intentions","Name":"{{service}}",{{(_features.RequiresJwt ? """ "JWT":{"Providers":[{"Name":"sso"}]}, """ : "")}}
              "Sources":[{{(_features.Action == "" ? "" : $$"""{"Name":"web","Peer":"{{own}}",{{action}} },""")}}
                {"Name":"web","Peer":"{{other}}","Action":"{{(_features.AllowsByDefault ? "deny" : "allow")}}"},
-               {"Name":"friend","Peer":"west","Action":"allow"}]}
+               {"Name":"partner",{{partner}} },{"Name":"friend","Peer":"west","Action":"allow"}]}
             """);
     }
 
@@ -168,15 +182,40 @@ internal sealed class ModelMesh : IDisposable
 
     private void AddProxy(FakeSnapshot cluster, NodeService registration)
     {
-        string id = $"proxy-{_proxies.Count}";
-        cluster.Set(new LocalProxyQuery(id), registration with { Id = id, Address = "10.0.0.1" });
-        var server = new DeltaCore(Assert.Fail);
-        server.Update(cluster.Get(new ProxyQuery(id, new EnvoyVersion(36)))!);
-        var envoy = new ModelEnvoy { Network = _proxies };
-        envoy.Connect();
-        envoy.SubscribeToDynamicResources();
-        envoy.Settle(server);
-        Assert.Equal((0, false), (server.RejectedCount, envoy.IsWarming));
+        var envoy = new ModelEnvoy { Network = _proxies, RejectedText = "/missing/", NamedFile = MissingKeys };
+        var stream = new ProxyStream(cluster, registration with { Id = $"proxy-{_proxies.Count}", Address = "10.0.0.1" }, envoy);
+        Serve(stream, connects: true);
+        Assert.Equal((0, 0, false), (stream.Server.RejectedCount, stream.Warnings.Count, envoy.IsWarming));
         _proxies.Add(envoy);
+        _streams.Add(stream);
+    }
+
+    /// <summary>Acts as a delta session whose timers have all expired.</summary>
+    private void Serve(ProxyStream stream, bool connects)
+    {
+        (FakeSnapshot cluster, NodeService registration, ModelEnvoy envoy) = stream;
+        var logs = new AccessLogsConfig { Enabled = _features.LacksLogFolder, Type = "file", Path = "/missing/access.log" };
+        cluster.Agent = cluster.Agent with { UsesDynamicUpdates = _features.IsDynamic };
+        cluster.Set(new LocalProxyQuery(registration.Id), registration with { Proxy = registration.Proxy with { AccessLogs = logs } });
+        if (connects)
+        {
+            stream.Server = new DeltaCore(stream.Warnings.Add);
+            envoy.Connect();
+            envoy.SubscribeToDynamicResources();
+        }
+
+        var query = new ProxyQuery(registration.Id, new EnvoyVersion(36));
+        stream.Server.Update(cluster.Get(query) ?? cluster.Get(query with { LacksCertificates = true })!);
+        envoy.Settle(stream.Server);
+        stream.Server.Guard.StopWaitingForCertificate();
+        stream.Server.RetryRejected();
+        envoy.Settle(stream.Server);
+    }
+
+    private sealed record ProxyStream(FakeSnapshot Cluster, NodeService Registration, ModelEnvoy Envoy)
+    {
+        public DeltaCore Server { get; set; } = null!;
+
+        public List<string> Warnings { get; } = [];
     }
 }

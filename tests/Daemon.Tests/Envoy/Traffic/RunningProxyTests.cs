@@ -1,7 +1,9 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Consul.Fast.Daemon.Envoy.Proxies;
 using Consul.Fast.Daemon.Envoy.Resources;
 using Consul.Fast.Daemon.Envoy.Snapshot;
+using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Tests.Envoy.Peers;
 using Consul.Fast.Daemon.Tests.Xds;
 using Consul.Fast.Daemon.Xds.Delta.Core;
@@ -69,23 +71,26 @@ public sealed class RunningProxyTests : PeerFixture
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void Rejected_listener_stays_while_access_grows_and_is_removed_for_a_deny(bool isGateway)
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    public void Rejected_listener_stays_while_access_grows_and_is_removed_for_a_deny(bool isGateway, bool isDynamic)
     {
+        Snapshot.Agent = Snapshot.Agent with { UsesDynamicUpdates = isDynamic };
         if (isGateway) UseTerminatingGateway();
         Connect();
-        WriteProvider("/missing/keys");
+        string? accepted = Held;
+        _envoy.RejectedText = "svc/jwt";
         Allow("a", "b", "jwt");
         Update();
-        Assert.Equal((true, 1), (Held!.Contains("svc/b$"), _core.RejectedCount));
+        Assert.Equal((accepted, 1), (Held, _core.RejectedCount));
 
         Allow("a", "jwt");
         Update();
         Assert.Equal((null, 1), (Held, _core.RejectedCount));
         Retry();
         Assert.Equal((null, 1), (Held, _core.RejectedCount));
-        Assert.StartsWith("removing the listener", Assert.Single(_warnings));
+        Assert.Single(_warnings, static warning => warning.StartsWith("removing the listener", StringComparison.Ordinal));
 
         _envoy.RejectedText = "nothing";
         Retry();
@@ -93,13 +98,50 @@ public sealed class RunningProxyTests : PeerFixture
     }
 
     [Fact]
-    public void Listener_that_keeps_a_replaced_key_is_removed()
+    public void Replaced_key_stops_working_although_the_new_file_is_missing()
     {
-        Allow("jwt");
+        WriteProvider("/old");
+        Allow("a", "jwt");
         Connect();
         WriteProvider("/missing/keys");
         Update();
-        Assert.Null(Held);
+        Assert.Equal((true, false, true, 1), (Held!.Contains("svc/a$"), Held.Contains("/old"), Held.Contains("P-256"), _core.RejectedCount));
+        Retry();
+        Assert.StartsWith("denying the JWTs whose keys are in /missing/keys", Assert.Single(_warnings));
+
+        _envoy.RejectedText = "nothing";
+        Retry();
+        Assert.Equal((true, 0), (Held.Contains("/missing/keys"), _core.RejectedCount));
+    }
+
+    [Fact]
+    public void Keys_of_a_deleted_file_work_until_a_source_is_denied()
+    {
+        Allow("a", "jwt");
+        Connect();
+        _envoy.RejectedText = "/keys";
+        Allow("a", "b", "jwt");
+        Update();
+        Assert.Contains("/keys", Held);
+        Allow("b", "jwt");
+        Update();
+        Assert.Equal((false, true), (Held!.Contains("svc/a$"), Held.Contains("svc/b$")));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Missing_key_file_leaves_the_keys_of_the_other_services(bool isRunning)
+    {
+        UseTerminatingGateway("billing");
+        Allow("jwt");
+        if (isRunning) Connect();
+        else _envoy.NamedFile = "/missing/keys";
+        Snapshot.Write(
+            """{"Kind":"jwt-provider","Name":"login","Issuer":"login","JSONWebKeySet":{"Local":{"Filename":"/missing/keys"}}}""",
+            """{"Kind":"service-intentions","Name":"billing","JWT":{"Providers":[{"Name":"login"}]},"Sources":[{"Name":"a","Action":"allow"}]}""");
+        Connect();
+        Assert.Equal((true, true), (Held!.Contains("/keys"), Held.Contains("jwt_payload_login")));
     }
 
     [Theory]
@@ -108,12 +150,103 @@ public sealed class RunningProxyTests : PeerFixture
     public void New_stream_keeps_a_rejected_listener_only_if_it_knows_the_held_version(bool isKnown)
     {
         Connect();
-        if (isKnown) Connect();
-        WriteProvider("/missing/keys");
-        Allow("a", "b", "jwt");
-        if (isKnown) Update();
-        else Connect();
+        if (!isKnown) _envoy.ChangeListenerVersions(static version => version.Split('+')[0]);
+        _envoy.RejectedText = "svc/c";
+        Allow("a", "b", "c");
+        Connect();
         Assert.Equal(isKnown, Held is not null);
+    }
+
+    /// <param name="digest">Replaces the digest in the version. Earlier releases have their number there.</param>
+    [Theory]
+    [InlineData(null, "a b c", true)]
+    [InlineData(null, "a c", false)]
+    [InlineData("0.3.0", "a b", true)]
+    [InlineData("0.3.0", "a b c", false)]
+    [InlineData("access1;::", "a", false)]
+    public void Listener_without_a_certificate_stays_unless_it_may_admit_a_denied_source(string? digest, string sources, bool stays)
+    {
+        Connect();
+        _envoy.ChangeListenerVersions(version => version.Split('+') is [var hash, var own, var rules] ? $"{hash}+{digest ?? own}+{rules}" : version);
+        Snapshot.Set(new LeafQuery("web"), null);
+        Allow(sources.Split(' '));
+        Connect();
+        Assert.Equal((true, !stays), (Held is not null, _core.Guard.IsDenyWaiting));
+        _core.Guard.StopWaitingForCertificate();
+        Update();
+        Assert.Equal((stays, !stays), (Held is not null, _warnings.Exists(static warning => warning.Contains("xds.dynamic_updates"))));
+    }
+
+    [Fact]
+    public void Listener_at_a_former_port_stays_only_until_a_deny()
+    {
+        Connect();
+        Snapshot.Set(new LeafQuery("web"), null);
+        Configure("""{"protocol":"http","bind_port":21001}""");
+        Connect();
+        Assert.NotNull(Held);
+        Allow("a");
+        Update();
+        Assert.Null(Held);
+    }
+
+    [Theory]
+    [InlineData("signed", true)]
+    [InlineData("denied", false)]
+    [InlineData("revoked", false)]
+    public void Gateway_keeps_a_service_whose_certificate_is_pending(string outcome, bool isServed)
+    {
+        UseTerminatingGateway("billing", "forbidden");
+        Snapshot.Reject(new LeafQuery("forbidden"));
+        Connect();
+        string? accepted = Held;
+        Snapshot.Set(new LeafQuery("web"), null);
+        Allow("a", "b", "c");
+        Connect();
+        Assert.Equal((accepted, 2), (Held, _envoy[ResourceType.Cluster].Count));
+
+        if (outcome == "signed") Snapshot.Set(new LeafQuery("web"), new IssuedCert { CertPem = "NEW", PrivateKeyPem = "KEY" });
+        else if (outcome == "denied") Allow("a");
+        else Snapshot.Reject(new LeafQuery("web"));
+        Update();
+        Assert.Equal((true, isServed, isServed), (Held!.Contains("billing.default"), Held.Contains("web.default"), Held.Contains("svc/c$")));
+    }
+
+    [Fact]
+    public void Gateway_keeps_the_chain_and_the_cluster_of_a_service_whose_intentions_are_loading()
+    {
+        UseTerminatingGateway("billing");
+        Connect();
+        Snapshot.Set(new IntentionsQuery("web"), null);
+        Connect();
+        Assert.Equal((true, 2), (Held!.Contains("web.default"), _envoy[ResourceType.Cluster].Count));
+    }
+
+    [Fact]
+    public void Listeners_without_intentions_arrive_without_the_access_log()
+    {
+        Proxy = Proxy with { AccessLogs = s_missingLog };
+        AddUpstream("cache");
+        Connect();
+        Assert.Equal((3, 3), (_envoy[ResourceType.Listener].Count, _core.RejectedCount));
+        _envoy.RejectedText = "nothing";
+        Retry();
+        Assert.All(_envoy[ResourceType.Listener].Values, static listener => Assert.Contains(s_missingLog.Path, ModelEnvoy.GetText(listener)));
+    }
+
+    [Theory]
+    [InlineData("/%7Eann/%7e%41", "/~ann/~A")]
+    [InlineData("/a|b/é", "/a%7Cb/%C3%A9")]
+    [InlineData("/a%2Fb%7c%zz%7", "/a%2Fb%7c%zz%7")]
+    [InlineData("/|?q=|%7E", "/%7C?q=|%7E")]
+    public void Router_changes_no_listener_and_matches_the_normalized_path(string prefix, string expected)
+    {
+        ResourceSet listeners = Generate()!.Listeners;
+        Snapshot.Write($$"""{"Kind":"service-router","Name":"db","Routes":[{"Match":{"HTTP":{"PathPrefix":"{{prefix}}"} } }]}""");
+        Assert.Equal(listeners, Generate()!.Listeners);
+        Assert.Equal(expected, (string?)At(Routes("db"), "virtual_hosts.0.routes.0.match.prefix"));
+        Snapshot.Write("""{"Kind":"mesh","HTTP":{"Incoming":{"RequestNormalization":{"InsecureDisablePathNormalization":true}}}}""");
+        Assert.Equal(prefix, (string?)At(Routes("db"), "virtual_hosts.0.routes.0.match.prefix"));
     }
 
     [Fact]
@@ -169,11 +302,12 @@ public sealed class RunningProxyTests : PeerFixture
             : action["prefix_rewrite"] + path[prefix.Length..]);
     }
 
-    private void UseTerminatingGateway()
+    private void UseTerminatingGateway(params string[] otherServices)
     {
-        Snapshot.Write(
-            """{"Kind":"service-defaults","Name":"web","Protocol":"http"}""", """{"Kind":"terminating-gateway","Name":"tgw","Services":[{"Name":"web"}]}""");
-        Link("web");
+        string[] services = ["web", .. otherServices];
+        Snapshot.Write(services.Select(static name => $$"""{"Kind":"service-defaults","Name":"{{name}}","Protocol":"http"}"""));
+        Snapshot.Write("""{"Kind":"terminating-gateway","Name":"tgw","Services":[{"Name":"*"}]}""");
+        Link(services);
         _gateway = Gateway;
     }
 
@@ -198,7 +332,9 @@ public sealed class RunningProxyTests : PeerFixture
 
     private void Update()
     {
-        _core.Update(_gateway is null ? Generate()! : Generate(_gateway with { Proxy = new() { AccessLogs = Proxy.AccessLogs } }));
+        _core.Update(_gateway is null
+            ? Generate() ?? Snapshot.Get(new ProxyQuery(ProxyId, Version, LacksCertificates: true))!
+            : Generate(_gateway with { Proxy = new() { AccessLogs = Proxy.AccessLogs } }));
         _envoy.Settle(_core);
     }
 

@@ -22,7 +22,6 @@ internal sealed class DeltaCore
     private readonly DeltaSubscription _leaf = new(ResourceType.Secret, trustsReportedVersions: true);
     private readonly CertificateRetries _certificates = new();
     private readonly IntentionRollout _intentions = new();
-    private readonly ListenerGuard _guard;
     private readonly DeltaSubscription[] _subscriptions;
     private ProxyResources? _resources;
     private XdsResource? _publicListener;
@@ -31,8 +30,7 @@ internal sealed class DeltaCore
     /// <param name="warn">Reports what replaces a rejected listener.</param>
     public DeltaCore(Action<string> warn)
     {
-        _guard = new ListenerGuard(_listeners, warn);
-        Withheld = new WithheldListeners(_listeners);
+        Guard = new ListenerGuard(_listeners, _intentions, _roots, warn);
         _subscriptions =
         [
             _clusters, _endpoints, _listeners, _routes, _roots, _leaf, _certificates.Subscription, _intentions.Routes, _intentions.Filters,
@@ -42,14 +40,14 @@ internal sealed class DeltaCore
     /// <summary>Whether the client has reported listeners from an earlier stream, and so is running.</summary>
     public bool IsResumed { get; private set; }
 
-    public WithheldListeners Withheld { get; }
+    public ListenerGuard Guard { get; }
 
     /// <summary>The responses that the client has neither acknowledged nor rejected.</summary>
     public IEnumerable<DeltaResponse> InFlight => _subscriptions.Select(static each => each.InFlight).OfType<DeltaResponse>();
 
     /// <summary>The number of resources whose current version the client has rejected, alone or with others.</summary>
     public int RejectedCount =>
-        _subscriptions.Sum(static each => each.RejectedCount) + _guard.ReplacedCount + (_intentions.IsDenyingAll ? 1 : 0);
+        _subscriptions.Sum(static each => each.RejectedCount) + Guard.ReplacedCount + (_intentions.IsDenyingAll ? 1 : 0);
 
     /// <summary>Sets the resources that the client should have.</summary>
     public void Update(ProxyResources resources)
@@ -66,9 +64,8 @@ internal sealed class DeltaCore
         _certificates.Update(resources.Secrets);
         _clusters.Update(_listeners.IsRequested ? resources.Clusters : RetainEdsClusters(resources.Clusters));
         _endpoints.Update(_clusters.InFlight is { } sent ? RetainEndpoints(sent, resources.Endpoints) : resources.Endpoints);
-        UpdateListeners(resources.Listeners);
+        UpdateListeners(resources);
         _routes.Update(resources.Routes);
-        Withheld.Update(resources.Withheld);
     }
 
     /// <inheritdoc cref="DeltaSubscription.Receive"/>
@@ -86,20 +83,22 @@ internal sealed class DeltaCore
             if (subscription.Type == type) isExpected |= subscription.Receive(request, isEnvoy);
         }
 
-        if (type == ResourceType.Listener) _guard.Receive(request, completed: _listeners.InFlight is null ? listeners : null);
+        if (wasStarting && _listeners.IsRequested) Guard.Begin(request);
+        if (listeners is not null && _listeners.InFlight is null) Guard.Complete(listeners, request.Error);
         if (_resources is null) return isExpected;
         if (wasStarting && _listeners.IsRequested && !_clusters.Resources.Equals(_resources.Clusters))
             _clusters.Update(_resources.Clusters);
         if (hadClustersInFlight && _clusters.InFlight is null && _endpoints.Resources != _resources.Endpoints)
             _endpoints.Update(_resources.Endpoints);
-        if (_intentions.Listener != _publicListener) UpdateListeners(_resources.Listeners);
+        if (_intentions.Listener != _publicListener) UpdateListeners(_resources);
+        else if (type != ResourceType.Endpoints) Guard.Refresh();
         return isExpected;
     }
 
-    /// <summary>Offers the rejected listeners with intentions and certificates again, whose files may have appeared on the host.</summary>
+    /// <summary>Offers the rejected listeners and certificates again, whose files may have appeared on the host.</summary>
     public void RetryRejected()
     {
-        _guard.Retry();
+        Guard.Retry();
         _certificates.Retry();
     }
 
@@ -110,20 +109,22 @@ internal sealed class DeltaCore
         if ((SendDynamic() ?? SendCertificate() ?? SendBackends() ?? SendProtectedListener()) is { } first) return first;
         // Changes to existing endpoints do not delay listeners.
         if (_clusters.InFlight is not null || _endpoints.IsMissingResources) return SendProtectedRoutes();
-        bool removals = !_resources.IsPartial;
+        if (SendOneListener(Guard.NeedsOwnResponse) is { } single) return single;
+        bool removals = !_resources.IsPartial && !Guard.IsKeeping;
         if ((Send(_listeners, upserts: true, removals) ?? Send(_routes, upserts: true, removals)) is { } routing) return routing;
         if (_listeners.InFlight is not null || _routes.InFlight is not null) return null;
         return Send(_clusters, upserts: false, removals) ?? Send(_endpoints, upserts: false, removals)
-            ?? Retry(_clusters) ?? Retry(_endpoints) ?? Retry(_listeners) ?? Retry(_routes);
+            ?? Retry(_clusters) ?? Retry(_endpoints) ?? (Guard.IsKeeping ? null : Retry(_listeners)) ?? Retry(_routes);
     }
 
     private static XdsResource CreateEmptyAssignment(string cluster) =>
         XdsResource.Create(ResourceType.Endpoints, new JsonObject { ["cluster_name"] = cluster });
 
-    private void UpdateListeners(ResourceSet listeners)
+    private void UpdateListeners(ProxyResources resources)
     {
+        ResourceSet listeners = resources.Listeners;
         _publicListener = _intentions.Listener;
-        _guard.Update(_publicListener is null ? listeners : new ResourceSet(listeners.Items.Prepend(_publicListener)));
+        Guard.Update(_publicListener is null ? listeners : new ResourceSet(listeners.Items.Prepend(_publicListener)), resources);
     }
 
     /// <summary>Sends the rules and the secrets. A leaf never precedes the roots that it may depend on.</summary>
@@ -146,9 +147,11 @@ internal sealed class DeltaCore
     /// Updates or removes a listener that enforces intentions, without waiting for an upstream. An update has its own response, so that a
     /// rejection concerns that listener.
     /// </summary>
-    private DeltaResponse? SendProtectedListener() => Send(_listeners, _guard.FindRemovals() ?? Withheld.FindRemovals()) ?? (
-        _listeners.FindUpserts(listener => listener.IsProtected && _listeners.FindHeldVersion(listener.Name) is not null) is { } due
-            ? Send(_listeners, due with { Resources = [due.Resources[0]] }) : null);
+    private DeltaResponse? SendProtectedListener() => Send(_listeners, Guard.FindRemovals())
+        ?? SendOneListener(listener => listener.IsProtected && _listeners.FindHeldVersion(listener.Name) is not null);
+
+    private DeltaResponse? SendOneListener(Func<XdsResource, bool> select) =>
+        _listeners.FindUpserts(select) is { } due ? Send(_listeners, due with { Resources = [due.Resources[0]] }) : null;
 
     /// <summary>Updates the routes of the listeners that enforce intentions, while an upstream holds back the others.</summary>
     private DeltaResponse? SendProtectedRoutes() => Send(_routes, _routes.FindUpserts(routes =>

@@ -11,18 +11,20 @@ namespace Consul.Fast.Daemon.Xds.Delta.Core;
 /// </remarks>
 internal sealed class IntentionRollout
 {
+    /// <summary>The rules that the client has reported, or last accepted.</summary>
+    private readonly List<HeldVersion> _enforced = [];
     private DynamicIntentions? _intentions;
     private XdsResource? _listener;
 
-    /// <summary>The hash of the rules that the client was last sent, or has reported; null if it has none.</summary>
-    private string? _sentHash;
-
-    /// <summary>What those rules allow; null if the rules that the client enforces are unknown.</summary>
-    private AccessSummary? _sentAccess;
+    /// <summary>The rules that the client was last sent, or has reported; null if it has none.</summary>
+    private HeldVersion? _sent;
+    private (HeldVersion? Rules, ulong Generation) _offered;
     private XdsResource? _rejectedRules;
     private XdsResource? _rejectedDenyAll;
     private ulong _rulesGeneration;
-    private ulong _chainGeneration;
+
+    /// <summary>The highest generation whose rules the client has accepted.</summary>
+    public ulong ChainGeneration { get; private set; }
 
     /// <summary>The subscription to the rules of an HTTP listener. It is separate, so an invalid route cannot discard a deny.</summary>
     public DeltaSubscription Routes { get; } = new(ResourceType.Route, trustsReportedVersions: true);
@@ -31,15 +33,18 @@ internal sealed class IntentionRollout
     public DeltaSubscription Filters { get; } = new(ResourceType.ExtensionConfig, trustsReportedVersions: true);
 
     /// <summary>The public listener. Null without dynamic updates, and if the client has rejected even the rules that deny all.</summary>
-    public XdsResource? Listener => _intentions is null || (IsDenyingAll && _intentions.DenyAll.Resource.Equals(_rejectedDenyAll))
-        ? null : _listener ??= _intentions.CreateListener(_chainGeneration);
+    public XdsResource? Listener => _intentions is null || (IsDenyingAll && _intentions.DenyAll.Equals(_rejectedDenyAll))
+        ? null : _listener ??= _intentions.CreateListener(ChainGeneration);
 
-    /// <summary>Whether the client has rejected the current rules, which rules that deny all then replace.</summary>
-    public bool IsDenyingAll => _intentions?.Rules.Resource.Equals(_rejectedRules) == true;
+    /// <summary>Whether rules that deny all replace the current rules, which the client has rejected.</summary>
+    public bool IsDenyingAll => _intentions?.Rules.Equals(_rejectedRules) == true;
+
+    /// <summary>Returns whether the client has rules that may admit a caller whom the access does not include.</summary>
+    public bool MayAdmitDenied(ListenerAccess access) => _enforced.Exists(rules => rules.MayAdmitDenied(access));
 
     public void Update(DynamicIntentions? intentions)
     {
-        if (intentions?.Listener != _intentions?.Listener) _listener = null;
+        if (intentions?.Listener != _intentions?.Listener || !Equals(intentions?.Access, _intentions?.Access)) _listener = null;
         _intentions = intentions;
         if (!IsDenyingAll) _rejectedRules = _rejectedDenyAll = null;
     }
@@ -48,18 +53,26 @@ internal sealed class IntentionRollout
     public void Receive(DeltaRequest request)
     {
         foreach ((_, string version) in request.InitialVersions) Confirm(XdsResource.SplitVersion(version).Generation);
+        if (Find(request.Type) is { IsRequested: false })
+        {
+            _enforced.AddRange(request.InitialVersions
+                .Select(static reported => new HeldVersion(reported.Value)).Where(static held => held.Generation is not null));
+        }
+
         if (Find(request.Type)?.InFlight is not { Resources: [var rules] } response || response.Nonce != request.Nonce) return;
         (ulong generation, string hash) = XdsResource.SplitVersion(rules.Version);
         if (request.Error is null)
         {
+            _enforced.Clear();
+            _enforced.Add(new HeldVersion(rules.Version, rules.Access));
             Confirm(generation);
             return;
         }
 
-        // Envoy continues to enforce its previous rules.
-        _sentAccess = null;
-        if (hash == _intentions?.Rules.Resource.Version) _rejectedRules = _intentions.Rules.Resource;
-        if (hash == _intentions?.DenyAll.Resource.Version) _rejectedDenyAll = _intentions.DenyAll.Resource;
+        // Envoy continues to enforce its previous rules. If the rejected rules remove access, they have already started a generation.
+        if (_enforced.Count > 0 && !MayAdmitDenied(rules.Access!)) return;
+        if (hash == _intentions?.Rules.Version) _rejectedRules = _intentions.Rules;
+        if (hash == _intentions?.DenyAll.Version) _rejectedDenyAll = _intentions.DenyAll;
     }
 
     /// <summary>Offers the current rules to their subscription. The caller must send the change, if there is one.</summary>
@@ -67,15 +80,18 @@ internal sealed class IntentionRollout
     public DeltaSubscription? Offer()
     {
         if (Find(_intentions?.Type) is not { InFlight: null } subscription) return null;
-        RuleSet rules = IsDenyingAll ? _intentions!.DenyAll : _intentions!.Rules;
-        if (!subscription.Wants(rules.Resource.Name)) return null;
+        XdsResource rules = IsDenyingAll ? _intentions!.DenyAll : _intentions!.Rules;
+        if (!subscription.Wants(rules.Name)) return null;
 
-        _sentHash ??= subscription.FindHeldVersion(rules.Resource.Name) is { } held ? XdsResource.SplitVersion(held).Hash : null;
-        if (_sentHash is not null && _sentHash != rules.Resource.Version && _sentAccess?.MayLoseAccess(rules.Access) != false)
-            _rulesGeneration++;
-        (_sentHash, _sentAccess) = (rules.Resource.Version, rules.Access);
-        if (subscription.Resources.Items is not [var offered] || XdsResource.SplitVersion(offered.Version) != (_rulesGeneration, _sentHash))
-            subscription.Update(new ResourceSet([rules.Resource.WithGeneration(_rulesGeneration)]));
+        _sent ??= subscription.FindHeldVersion(rules.Name) is { } held ? new HeldVersion(held) : null;
+        if (_sent?.Version != rules.Version)
+        {
+            if (_sent is not null && !_sent.HasContentOf(rules) && _sent.MayAdmitDenied(rules.Access!)) _rulesGeneration++;
+            _sent = new HeldVersion(rules.Version, rules.Access);
+        }
+
+        if (_offered != (_sent, _rulesGeneration)) subscription.Update(new ResourceSet([rules.WithGeneration(_rulesGeneration)]));
+        _offered = (_sent, _rulesGeneration);
         return subscription;
     }
 
@@ -85,6 +101,6 @@ internal sealed class IntentionRollout
     private void Confirm(ulong generation)
     {
         _rulesGeneration = Math.Max(_rulesGeneration, generation);
-        if (generation > _chainGeneration) (_chainGeneration, _listener) = (generation, null);
+        if (generation > ChainGeneration) (ChainGeneration, _listener) = (generation, null);
     }
 }
