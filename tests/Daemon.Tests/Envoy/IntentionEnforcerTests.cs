@@ -52,6 +52,23 @@ public sealed class IntentionEnforcerTests : IDisposable
         },
         rounds: 500);
 
+    [Theory]
+    [InlineData("/%7Eann", "/~ann")]
+    [InlineData("/a|b", "/a%7Cb")]
+    public void Permission_applies_to_its_path_with_and_without_normalization(string written, string normalized)
+    {
+        string principal = new SpiffeService("td.consul", "dc1", "a").ToString();
+        IntentionHttpPermission[] matches = [new() { PathExact = written }, new() { PathPrefix = written }];
+        foreach ((IntentionHttpPermission match, bool defaultAllow) in matches.SelectMany(static match => new[] { (match, true), (match, false) }))
+        {
+            var permission = new IntentionPermission(defaultAllow ? "deny" : "allow", match);
+            (JsonNode rules, _) = Translate([new() { SourceName = "a", DestinationName = "web", Permissions = [permission] }], defaultAllow, true);
+            Assert.Equal((!defaultAllow, !defaultAllow, defaultAllow), (IsAllowed(written), IsAllowed(normalized), IsAllowed("/other")));
+
+            bool IsAllowed(string path) => new RbacModel(principal, path, new Dictionary<string, string>()).IsAllowedBy(rules);
+        }
+    }
+
     [Fact]
     public void Loss_of_access_is_always_detected_and_for_connections_never_invented() => Gen.Int.Holds(
         seed =>

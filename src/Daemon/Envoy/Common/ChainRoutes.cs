@@ -31,7 +31,14 @@ internal sealed class ChainRoutes(CompiledDiscoveryChain chain, EnvoyVersion ver
         ServiceRouteDestination destination = definition.Definition?.Destination ?? new();
         ServiceRouteHttpMatch match = definition.Definition?.Match?.Http ?? new();
         if (_normalizesPaths)
-            match = match with { PathExact = RoutePaths.Normalize(match.PathExact), PathPrefix = RoutePaths.Normalize(match.PathPrefix) };
+        {
+            match = match with
+            {
+                PathExact = RequestPaths.Normalize(match.PathExact),
+                PathPrefix = RequestPaths.Normalize(match.PathPrefix),
+            };
+        }
+
         JsonObject action = next.Splits is { } splits
             ? new JsonObject { ["weighted_clusters"] = WeightedClusters(splits) } : new JsonObject { ["cluster"] = NameCluster(next) };
 

@@ -130,19 +130,26 @@ internal sealed class RbacRules(bool defaultAllow, JwtProviders providers, Trust
 
     private JsonNode MatchRequest(IntentionHttpPermission? http)
     {
-        JsonObject? path = http switch
+        JsonNode? path = http switch
         {
-            { PathExact.Length: > 0 } => new() { ["exact"] = http.PathExact },
-            { PathPrefix.Length: > 0 } => new() { ["prefix"] = http.PathPrefix },
-            { PathRegex.Length: > 0 } => new() { ["safe_regex"] = Matchers.Regex(http.PathRegex, version) },
+            { PathExact.Length: > 0 } => MatchSpellings("exact", http.PathExact),
+            { PathPrefix.Length: > 0 } => MatchSpellings("prefix", http.PathPrefix),
+            { PathRegex.Length: > 0 } => MatchPath("safe_regex", Matchers.Regex(http.PathRegex, version)),
             _ => null,
         };
         var rules = new List<JsonNode>();
-        if (path is not null) rules.Add(new JsonObject { ["url_path"] = new JsonObject { ["path"] = path } });
+        if (path is not null) rules.Add(path);
         foreach (HttpHeaderMatch header in http?.Header ?? []) rules.Add(new JsonObject { ["header"] = Matchers.Header(header, version) });
         if (http?.Methods is { Count: > 0 } methods) rules.Add(new JsonObject { ["header"] = Matchers.Methods(methods, version) });
         return MatchAll([.. rules]);
     }
+
+    /// <summary>Matches a path both as it is written and as Envoy normalizes it. A deny of <c>/%7Ea</c> must apply to <c>/~a</c>.</summary>
+    private static JsonNode MatchSpellings(string kind, string path) =>
+        MatchAny([.. new[] { path, RequestPaths.Normalize(path) }.Distinct().Select(spelling => MatchPath(kind, spelling))], Rule);
+
+    private static JsonObject MatchPath(string kind, JsonNode? value) =>
+        new() { ["url_path"] = new JsonObject { ["path"] = new JsonObject { [kind] = value } } };
 
     /// <param name="Requests">The matchers of the source's requests that differ from the default action.</param>
     /// <param name="Jwt">The token that each of those requests must also have, if any.</param>

@@ -1,10 +1,10 @@
 using System.Globalization;
 using System.Text;
 
-namespace Consul.Fast.Daemon.Envoy.Common;
+namespace Consul.Fast.Daemon.Envoy.Resources;
 
-/// <summary>Spells the paths of routes as Envoy's <c>normalize_path</c> spells those of requests. Other spellings never match.</summary>
-internal static class RoutePaths
+/// <summary>Spells configured paths as Envoy's <c>normalize_path</c> spells those of requests. Other spellings never match.</summary>
+internal static class RequestPaths
 {
     /// <summary>Decodes the unreserved characters, and encodes those that a path cannot contain. A query stays as it is.</summary>
     public static string Normalize(string path)
