@@ -118,15 +118,15 @@ public sealed class RpcOverTcpTests : AsyncDisposableTest
         Task<RpcResponse<byte[]>> running = _pool.CallAsync(_server.Address, _gated, [1]).AsTask();
         await Until.True(() => _server.UnderTest.Server.InFlight == 1, "the call runs");
         Task drain = _server.UnderTest.Server.DrainAsync(TimeSpan.FromSeconds(30));
-        RpcResponse<byte[]>? rejected = null;
-        await Until.True(() => _server.UnderTest.Server.Channels == 1, "free streams close");
-        rejected = await _pool.CallAsync(_server.Address, TestMethods.EchoCall, []).InTimeAsync();
-        Assert.False(rejected.Value.IsSuccess);
+        await Until.True(() => !_server.UnderTest.Server.TryAccept(), "the callers' time to react ends");
+        RpcResponse<byte[]> rejected = await _pool.CallAsync(_server.Address, TestMethods.EchoCall, []).InTimeAsync();
+        Assert.False(rejected.IsSuccess);
+        Assert.True(RpcErrors.NeverArrived(rejected.Error!), rejected.Error);
         Assert.False(drain.IsCompleted);
         _gate.SetResult();
         Assert.Equal([1], (await running.InTimeAsync()).Value);
         await drain.InTimeAsync();
-        Assert.Equal(0, _server.UnderTest.Server.Channels);
+        await Until.True(() => _server.UnderTest.Server.Channels == 0, "all streams close");
     }
 
     [Fact]

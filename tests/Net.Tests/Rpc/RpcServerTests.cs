@@ -22,6 +22,26 @@ public sealed class RpcServerTests
     }
 
     [Fact]
+    public async Task Drain_gives_a_retryable_error_to_a_caller_that_reuses_its_stream()
+    {
+        var gate = new TaskCompletionSource();
+        await using var server = new ServerUnderTest(null, GatedMethod(gate.Task));
+        var busy = new ServedStream(server);
+        var idle = new ServedStream(server);
+        await busy.SendAsync(TestMethods.Request(1, Gated, 0xa0));
+        Task drain = server.Server.DrainAsync(Until.Deadline);
+        await Until.True(() => !server.Server.TryAccept());
+
+        await idle.SendAsync(TestMethods.Request(2, Gated, 0xa0));
+
+        await idle.ExpectAsync(TestMethods.Failure(2, Gated, RpcServer.StoppingError));
+        Assert.True(RpcErrors.CanRetry(isRead: false, RpcServer.StoppingError));
+        Assert.True(RpcErrors.NeverArrived(RpcServer.StoppingError));
+        gate.SetResult();
+        await drain.InTimeAsync();
+    }
+
+    [Fact]
     public async Task A_pending_call_blocks_only_its_own_stream()
     {
         var gate = new TaskCompletionSource();

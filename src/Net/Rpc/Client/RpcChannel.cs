@@ -44,6 +44,9 @@ internal sealed class RpcChannel
 
     internal RpcChannel? Previous { get; set; }
 
+    /// <inheritdoc cref="RpcCall.IsReplyDue"/>
+    internal bool IsReplyDue => _call.IsReplyDue;
+
     /// <summary>The result of <see cref="TakeRequest"/>.</summary>
     private enum Step
     {
@@ -65,12 +68,16 @@ internal sealed class RpcChannel
                 switch (TakeRequest())
                 {
                     case Step.Wait:
-                        if (_server.IsDraining && IsIdle) return;
+                        if (_server.IsClosed && IsIdle) return;
+                        _call.IsReplyDue = !IsIdle;
                         _reader.Accept(await _input.ReadAsync().ConfigureAwait(false));
                         continue;
                     case Step.Reject:
                         _call.Reject(_rejection!);
                         _server.OnRequestError(_remote, _rejection!);
+                        break;
+                    case Step.Run when !_server.TryAccept():
+                        _call.Fail(RpcServer.StoppingError);
                         break;
                     case Step.Run when !_server.TryBegin(_remote):
                         _call.Fail(RpcErrors.Overloaded(_server.Settings.MaxInFlight));
@@ -118,7 +125,7 @@ internal sealed class RpcChannel
         }
     }
 
-    /// <summary>Wakes an idle channel so that it notices that the server is draining. Thread safe.</summary>
+    /// <summary>Wakes an idle channel so that it notices that the server has closed. Thread safe.</summary>
     public void Wake() => _input.CancelPendingRead();
 
     /// <summary>Aborts the channel, even during an RPC. Thread safe.</summary>

@@ -16,6 +16,7 @@ public sealed class RpcCall
     private readonly ReplyShare _replies;
     private ReadOnlyMemory<byte> _encodedName;
     private bool _hasSucceeded;
+    private volatile bool _isReplyDue;
 
     internal RpcCall(
         IRpcStream stream,
@@ -46,14 +47,28 @@ public sealed class RpcCall
 
     /// <summary>
     /// Cancelled when the caller cancels the RPC or disconnects, and on server shutdown, which breaks all streams. Allocates once per
-    /// stream, so it is meant for RPCs that block.
+    /// stream, so it is meant for RPCs that block. An RPC that takes this token may be aborted, so a drain does not wait for it.
     /// </summary>
-    public CancellationToken Abandoned => _stream.Broken is { CanBeCanceled: true } broken ? broken : Cancellation;
+    public CancellationToken Abandoned
+    {
+        get
+        {
+            IsReplyDue = false;
+            return _stream.Broken is { CanBeCanceled: true } broken ? broken : Cancellation;
+        }
+    }
 
     /// <summary>The size of the reply, which is not flushed yet; zero unless the RPC has succeeded.</summary>
     public long ReplyBytes => _hasSucceeded ? _output.UnflushedBytes : 0;
 
     internal bool HasReply { get; private set; }
+
+    /// <summary>True from the first byte of a request until its reply is flushed, unless the RPC blocks. A drain waits for this.</summary>
+    internal bool IsReplyDue
+    {
+        get => _isReplyDue;
+        set => _isReplyDue = value;
+    }
 
     /// <summary>True if the stream must be closed after this RPC.</summary>
     internal bool ClosesStream { get; private set; }
@@ -118,6 +133,7 @@ public sealed class RpcCall
 
     internal void Begin(ulong seq, ReadOnlyMemory<byte> encodedName, ReadOnlyMemory<byte> body)
     {
+        IsReplyDue = true;
         Seq = seq;
         _encodedName = encodedName;
         Body = body;

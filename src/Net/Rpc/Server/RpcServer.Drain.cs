@@ -2,52 +2,99 @@ using Consul.Fast.Net.Yamux;
 
 namespace Consul.Fast.Net.Rpc;
 
-/// <summary>Graceful shutdown: RPCs in flight finish, and no new ones start.</summary>
+/// <summary>
+/// Graceful shutdown. A caller cannot retry a write whose stream was closed under it, so the streams stay open until the callers have
+/// stopped using them.
+/// </summary>
 public sealed partial class RpcServer
 {
-    private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private volatile bool _draining;
+    /// <summary>The prefix makes callers in other datacenters retry any RPC, and the suffix those in this one, including Consul.</summary>
+    internal const string StoppingError = RpcErrors.GettingClientPrefix + "server is stopping: " + RpcErrors.NoLeader;
 
-    internal bool IsDraining => _draining;
+    /// <summary>The time that callers get to react to GoAway or to a rejection.</summary>
+    private static readonly TimeSpan s_drainInterval = TimeSpan.FromMilliseconds(100);
+
+    private volatile DrainPhase _phase;
+    private volatile bool _hasNewRequests;
+
+    private enum DrainPhase
+    {
+        Serving,
+
+        /// <summary>GoAway was sent, and the requests that cross it are served.</summary>
+        Announced,
+
+        /// <summary>New RPCs are rejected, because Consul and earlier releases keep using their idle streams after GoAway.</summary>
+        Rejecting,
+        Closed,
+    }
+
+    internal bool IsClosed => _phase == DrainPhase.Closed;
 
     /// <summary>
-    /// Stops accepting streams, closes each stream after its current RPC, and aborts the rest after <paramref name="limit"/>. RPCs are
-    /// cancelled only at that point.
+    /// Sends the callers away, waits until requests have stopped arriving and all have their replies, and closes the connections. That
+    /// aborts blocking queries, and any RPC that outlasts <paramref name="limit"/>. Close the listener first, or the callers reconnect.
     /// </summary>
     public async Task DrainAsync(TimeSpan limit)
     {
-        List<RpcChannel> channels = BeginDrain();
-        YamuxSession[] sessions = [.. _sessions.Keys];
-        foreach (YamuxSession session in sessions) session.GoAway();
-        foreach (RpcChannel channel in channels) channel.Wake();
+        RpcLog.Draining(Logger, Channels, InFlight);
+        Advance(DrainPhase.Announced);
+        foreach (YamuxSession session in _sessions.Keys) session.AnnounceClose();
         Task timeout = Task.Delay(limit, _time);
-        await Task.WhenAny(_drained.Task, timeout).ConfigureAwait(false);
-        if (!_drained.Task.IsCompleted) RpcLog.DrainCutOff(Logger, InFlight);
+        bool isInUse = Sessions > 0 || Channels > 0;
+        while (isInUse && !timeout.IsCompleted)
+        {
+            _hasNewRequests = false;
+            await Task.WhenAny(Task.Delay(s_drainInterval, _time), timeout).ConfigureAwait(false);
+            Advance(DrainPhase.Rejecting);
+            isInUse = _hasNewRequests || CountRepliesDue() > 0;
+        }
+
         // The last replies may still be in the sessions' send queues.
-        await Task.WhenAny(Task.WhenAll(sessions.Select(static session => session.WhenWrittenAsync())), timeout).ConfigureAwait(false);
-        await _stopping.CancelAsync().ConfigureAwait(false);
-        foreach (YamuxSession session in sessions) await session.CloseAsync().ConfigureAwait(false);
-        foreach (RpcChannel channel in SnapshotChannels()) channel.Abort();
+        Task written = Task.WhenAll(_sessions.Keys.Select(static session => session.WhenWrittenAsync()));
+        await Task.WhenAny(written, timeout).ConfigureAwait(false);
+        if (CountRepliesDue() is > 0 and int due) RpcLog.DrainCutOff(Logger, due);
+        await CloseAsync().ConfigureAwait(false);
     }
 
     /// <summary>Aborts all remaining RPCs and streams immediately.</summary>
     public async ValueTask DisposeAsync()
     {
-        await DrainAsync(TimeSpan.Zero).ConfigureAwait(false);
+        await CloseAsync().ConfigureAwait(false);
         _stopping.Dispose();
     }
 
-    private List<RpcChannel> BeginDrain()
+    /// <summary>Records a request that arrives during a drain. Returns false if it must fail with <see cref="StoppingError"/>.</summary>
+    internal bool TryAccept()
+    {
+        if (_phase == DrainPhase.Serving) return true;
+        _hasNewRequests = true;
+        return _phase == DrainPhase.Announced;
+    }
+
+    private async Task CloseAsync()
+    {
+        if (!Advance(DrainPhase.Closed)) return;
+        YamuxSession[] sessions = [.. _sessions.Keys];
+        foreach (YamuxSession session in sessions) session.GoAway();
+        foreach (RpcChannel channel in SnapshotChannels()) channel.Wake();
+        await _stopping.CancelAsync().ConfigureAwait(false);
+        foreach (YamuxSession session in sessions) await session.CloseAsync().ConfigureAwait(false);
+        foreach (RpcChannel channel in SnapshotChannels()) channel.Abort();
+    }
+
+    /// <summary>Returns false if the phase was already reached, because the server can be disposed during a drain.</summary>
+    private bool Advance(DrainPhase phase)
     {
         lock (_gate)
         {
-            _draining = true;
-            if (_channels == 0) _drained.TrySetResult();
-            RpcLog.Draining(Logger, _channels, InFlight);
+            if (_phase >= phase) return false;
+            _phase = phase;
+            return true;
         }
-
-        return SnapshotChannels();
     }
+
+    private int CountRepliesDue() => SnapshotChannels().Count(static channel => channel.IsReplyDue);
 
     private List<RpcChannel> SnapshotChannels()
     {

@@ -38,7 +38,7 @@ public sealed partial class RpcServer
         var session = new YamuxSession(stream, input, YamuxRole.Server, Settings.Yamux, _timers, _blocks, acceptor, Logger, remote);
         _sessions.TryAdd(session, 0);
         // A drain that began before this line may not have seen the session.
-        if (IsDraining) session.GoAway();
+        if (_phase != DrainPhase.Serving) session.AnnounceClose();
         try
         {
             await session.RunAsync().ConfigureAwait(false);

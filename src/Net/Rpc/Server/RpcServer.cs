@@ -109,7 +109,7 @@ public sealed partial class RpcServer : IAsyncDisposable
             if (channel.Next is not null) channel.Next.Previous = channel.Previous;
             channel.Next = null;
             channel.Previous = null;
-            if (--_channels == 0 && IsDraining) _drained.TrySetResult();
+            _channels--;
         }
     }
 
@@ -117,7 +117,7 @@ public sealed partial class RpcServer : IAsyncDisposable
     {
         lock (_gate)
         {
-            if (IsDraining) return false;
+            if (IsClosed) return false;
             channel.Next = _firstChannel;
             if (_firstChannel is not null) _firstChannel.Previous = channel;
             _firstChannel = channel;
