@@ -6,6 +6,9 @@ namespace Consul.Fast.Daemon.Cli.Doctor;
 /// <summary>Checks the queried agent: its settings and disk, the registrations that the catalog rejects, and its TLS certificate.</summary>
 internal sealed class AgentDiagnosis(DoctorClient client, Diagnosis diagnosis, Remedies remedies, CertificateDiagnosis certificates)
 {
+    /// <summary>HashiCorp's Helm chart always sets this key, which only turns off a feature that Consul.Fast does not have.</summary>
+    private const string ChartSetting = "autopilot.disable_upgrade_migration";
+
     /// <summary>Settings that only form or join a cluster. A change must not prompt the restart of a running member.</summary>
     private static readonly string[] s_startupSettings = ["autopilot", "bootstrap", "bootstrap_expect", "retry_join", "start_join"];
 
@@ -20,7 +23,7 @@ internal sealed class AgentDiagnosis(DoctorClient client, Diagnosis diagnosis, R
                 remedies.FormatForAgent("reload"));
         }
 
-        foreach (string key in agent.IgnoredSettings)
+        foreach (string key in agent.IgnoredSettings.Where(static key => key != ChartSetting))
         {
             string message = $"{key} on {agent.Node} has no effect; remove it from the configuration";
             diagnosis.AddWarning(Areas.Settings, message, remedies.FormatLocal("validate /etc/consul.d"));

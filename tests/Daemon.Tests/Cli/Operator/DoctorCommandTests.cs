@@ -26,6 +26,20 @@ public sealed class DoctorCommandTests
         Assert.Equal(exit, run.Exit);
     }
 
+    [Theory]
+    [InlineData("autopilot.disable_upgrade_migration", 0)]
+    [InlineData("autopilot.disable_upgrade_migration, autopilot.redundancy_zone_tag", 2)]
+    public async Task Setting_that_the_Helm_chart_always_writes_is_accepted(string keys, int exit)
+    {
+        using StubAgent agent = CreateAgent(Voter("s1"))
+            .Respond("GET /v1/agent/self", Self(stats: $$""" "configuration":{"without_effect":"{{keys}}"} """));
+
+        CliRun run = await agent.Run("doctor", "-only=settings");
+
+        Assert.DoesNotContain("disable_upgrade_migration", run.Out, StringComparison.Ordinal);
+        Assert.Equal(exit, run.Exit);
+    }
+
     [Fact]
     public async Task Each_server_problem_is_reported_with_its_fix()
     {
