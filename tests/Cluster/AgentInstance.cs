@@ -46,6 +46,8 @@ internal sealed class AgentInstance : IAsyncDisposable
         _http = await MemoryHttpServer.StartAsync(Host, new IPEndPoint(_address, HttpPort), _process.Api);
     }
 
+    public Task DrainAsync() => _process.DrainAsync();
+
     public SlowLogStore? RaftLog => _log;
 
     public void SetDiskDelay(TimeSpan delay) => _log?.SyncDelay = delay;

@@ -88,6 +88,13 @@ internal sealed class ClusterAgent : IAsyncDisposable
         await _instance.StartAsync();
     }
 
+    /// <summary>Stops a server like SIGTERM: it transfers its leadership and drains its RPCs first.</summary>
+    public async Task TerminateAsync()
+    {
+        await _instance!.DrainAsync();
+        await StopAsync();
+    }
+
     /// <summary>Shuts the agent down without leaving the cluster.</summary>
     public async Task StopAsync()
     {

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
@@ -37,6 +38,7 @@ internal sealed class GrpcPorts(AgentConfig config, GrpcHost host, TimerWheel ti
     private readonly ConnectionLimiter _limiter = new(GetConnectionLimit(config));
     private readonly List<TcpAcceptor> _acceptors = [];
     private readonly List<KeyValuePair<string, string>> _tags = [];
+    private readonly ConcurrentDictionary<TcpConnection, bool> _connections = new();
 
     /// <summary>The methods of both ports. They include those that <see cref="GrpcHost.Public"/> has at construction.</summary>
     public GrpcRouter Methods { get; } = host.Public.Copy();
@@ -79,6 +81,15 @@ internal sealed class GrpcPorts(AgentConfig config, GrpcHost host, TimerWheel ti
     /// <summary>Applies the reloadable settings. Existing connections stay open.</summary>
     public void Reload(AgentConfig reloaded) => _limiter.Limit = GetConnectionLimit(reloaded);
 
+    /// <summary>
+    /// Closes the connections, except those of cluster peers, so that dataplanes select another server. The ports stay open: a dataplane
+    /// also redials its old server, and if that fails, it counts the error against the next server and lengthens its backoff.
+    /// </summary>
+    public void CloseConnections()
+    {
+        foreach (TcpConnection connection in _connections.Keys) connection.Abort(CloseReason.LocalClose);
+    }
+
     /// <summary>Closes the ports and their connections, which ends all streams.</summary>
     public async ValueTask DisposeAsync()
     {
@@ -99,11 +110,24 @@ internal sealed class GrpcPorts(AgentConfig config, GrpcHost host, TimerWheel ti
     }
 
     private SingleProtocolServer CreateServer(Func<TlsHandshake>? handshake, bool allowsPlaintext = false) => new(
-        connection => host.ServeAsync(connection, allowsPlaintext && connection.Tls is null ? host.Public : Methods, StreamsMax),
+        connection => ServeAsync(connection, allowsPlaintext && connection.Tls is null ? host.Public : Methods),
         handshake, config.Limits.RpcHandshakeTimeout, timers, logger)
     {
         AllowsPlaintext = allowsPlaintext,
     };
+
+    private async Task ServeAsync(TcpConnection connection, GrpcRouter methods)
+    {
+        _connections[connection] = true;
+        try
+        {
+            await host.ServeAsync(connection, methods, StreamsMax);
+        }
+        finally
+        {
+            _connections.TryRemove(connection, out _);
+        }
+    }
 
     /// <summary>Opens the TLS port. Without a certificate of its own, it serves only cluster peers.</summary>
     /// <returns>The port if it serves xDS, or -1.</returns>
@@ -125,7 +149,7 @@ internal sealed class GrpcPorts(AgentConfig config, GrpcHost host, TimerWheel ti
         return new SingleProtocolServer(
             connection => IsOfPeer(connection.Tls!.SelectedName)
                 ? host.ServeAsync(connection, peers.Methods, PeerStreamsMax, keepAlive: Http2KeepAlive.ForPeers)
-                : host.ServeAsync(connection, Methods, StreamsMax),
+                : ServeAsync(connection, Methods),
             () => new TlsHandshake(name => IsOfPeer(name) ? peers.CreateHandshakeAsync(name) : new(handshake!())),
             config.Limits.RpcHandshakeTimeout, timers, logger);
 

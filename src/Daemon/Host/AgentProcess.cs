@@ -190,6 +190,14 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
 
     public Task LeaveAsync() => _leave.Value;
 
+    public async Task DrainAsync()
+    {
+        // A leave has its own transfer and drain.
+        if (Server is not { } server || _leave.IsValueCreated) return;
+        ReleaseDataplanes();
+        await server.DrainAsync();
+    }
+
     public void DeferLeave() => _pools.DeferredLeave.Record();
 
     async Task<string?> IAgentControl.LeaveAsync()
@@ -371,11 +379,17 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
     {
         if (IsServer) PoolLog.ServerLeaves(_logger);
         else PoolLog.ClientLeaves(_logger);
+        ReleaseDataplanes();
         await _join.DisposeAsync();
         await _local.Agent.Syncer.CloseAsync();
         // A lone development agent has no member to notify, and no data directory in which to record the leave.
         if (_config.Node.DevMode && IsAlone(_pools.Lan) && IsAlone(_pools.Wan)) return;
         await _role.LeaveAsync(_pools);
+    }
+
+    private void ReleaseDataplanes()
+    {
+        if (Server is { HasOtherDataplaneServer: true }) _grpc.CloseConnections();
     }
 
     private static bool IsAlone(LocalPool? pool) =>

@@ -65,6 +65,7 @@ internal sealed class AgentRunner(
         bool graceful = signal == PosixSignal.SIGINT ? !context.Config.Node.SkipLeaveOnInterrupt : context.Config.Node.LeaveOnTerminate;
         if (graceful) return await LeaveAsync();
         _logger.GracefulShutdownDisabled();
+        await process.DrainAsync();
         return context.StopExitCode;
     }
 
@@ -79,6 +80,7 @@ internal sealed class AgentRunner(
 
         // Only the next start can see changed flags and environment variables.
         process.DeferLeave();
+        await process.DrainAsync();
         return Cli.ExitCode.Success;
     }
 

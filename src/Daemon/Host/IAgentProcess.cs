@@ -25,6 +25,9 @@ internal interface IAgentProcess : IAsyncDisposable
     /// <summary>Leaves the cluster gracefully. The agent keeps running until it is disposed.</summary>
     Task LeaveAsync();
 
+    /// <summary>Moves a server's leadership and callers to the other servers, before a stop without a leave. Bounded in time.</summary>
+    Task DrainAsync();
+
     /// <summary>Prepares a stop for a restart; see <see cref="Pools.DeferredLeave"/>.</summary>
     void DeferLeave();
 }

@@ -51,6 +51,9 @@ internal interface IServerContext
     /// <summary>True once the server has started to leave. RPCs that need the leader are then rejected immediately.</summary>
     bool IsLeaving { get; }
 
+    /// <inheritdoc cref="ServerReadiness.IsHandingOver"/>
+    bool IsHandingOver => false;
+
     /// <inheritdoc cref="Admission.ServerFence.Reason"/>
     string? FenceReason => null;
 

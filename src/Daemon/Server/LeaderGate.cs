@@ -19,7 +19,7 @@ internal sealed class LeaderGate(IServerContext server)
 
     /// <summary>
     /// Whether this server is the leader and has applied all entries from before its term. Until then, a read could miss acknowledged
-    /// writes, or even see an empty state after a restart.
+    /// writes, or even see an empty state after a restart. False again while this server hands over before it stops.
     /// </summary>
     public bool IsCurrent
     {
@@ -27,7 +27,7 @@ internal sealed class LeaderGate(IServerContext server)
         {
             if (!IsLeader || !server.ConsistentReadReady) return false;
             if (!_wasComplete) _wasComplete = true;
-            return true;
+            return !server.IsHandingOver;
         }
     }
 
@@ -39,7 +39,7 @@ internal sealed class LeaderGate(IServerContext server)
     {
         get
         {
-            if (!_wasComplete && !IsCurrent) _wasComplete = server.Consensus.Status.CompleteAt is not null;
+            if (!_wasComplete && !IsCurrent && server.Consensus.Status.CompleteAt is not null) _wasComplete = true;
             return _wasComplete;
         }
     }

@@ -5,21 +5,45 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Server;
 
 /// <summary>
-/// Permanently removes a leaving server from its cluster, so that the quorum size shrinks before the server stops. Used once, by a single
-/// caller.
+/// The Raft steps before a server stops: a leader transfers its leadership, and a server that leaves permanently is removed from its
+/// cluster, so that the quorum size shrinks first. Used once, by a single caller.
 /// </summary>
 /// <param name="id">This server's Raft ID.</param>
-internal sealed class LeaveSequence(IConsensus consensus, ServerLookup servers, string id, TimeProvider time, ILogger logger)
+internal sealed class LeaveSequence(
+    IConsensus consensus, ServerLookup servers, ServerReadiness readiness, string id, TimeProvider time, ILogger logger)
 {
     /// <summary>Older servers do not support leadership transfer.</summary>
     private static readonly Version s_handOverSince = new(1, 6, 0);
 
     private static readonly TimeSpan RemovalTimeout = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
+
+    /// <summary>How long a stopping leader waits for the other voters to reply.</summary>
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>Bounds the transfer of a stopping leader. For a leaving one, bounds only the waits before and after the transfer.</summary>
+    private static readonly TimeSpan TransferTimeout = TimeSpan.FromSeconds(2);
 
     private bool _isLeader;
 
     private ClusterConfiguration Configuration => consensus.Configuration.Configuration;
+
+    private string[] Voters => [.. from server in Configuration.Servers where server.Suffrage == Suffrage.Voter select server.Id];
+
+    private bool SupportsTransfer => servers.All.All(static server => BuildVersion.IsAtLeast(server.Build, s_handOverSince));
+
+    /// <summary>
+    /// If this server is the leader and the other voters can continue without it, transfers leadership. This server remains a voter,
+    /// whatever the outcome.
+    /// </summary>
+    /// <param name="isReachable">Probes another server. Returns false on cancellation.</param>
+    public async Task StepDownAsync(Func<ServerTags, CancellationToken, Task<bool>> isReachable)
+    {
+        if (consensus.Status.Role != RaftRole.Leader || Voters.Length <= 1 || !SupportsTransfer) return;
+        if (!await HasOtherQuorumAsync(isReachable)) ServerLog.NoSuccessor(logger);
+        else if (await TransferAsync(awaitsOutcome: false) is { } error) ServerLog.StopsAsLeader(logger, error);
+        else ServerLog.TransferredBeforeStop(logger);
+    }
 
     /// <summary>
     /// If this server is the leader and there are other voters, transfers leadership, or removes this server from the cluster if the
@@ -28,11 +52,16 @@ internal sealed class LeaveSequence(IConsensus consensus, ServerLookup servers, 
     public async Task HandOverAsync()
     {
         _isLeader = consensus.Status.Role == RaftRole.Leader;
-        if (!_isLeader || Configuration.Servers.Count(static server => server.Suffrage == Suffrage.Voter) <= 1) return;
-        if (await TransferAsync())
+        if (!_isLeader || Voters.Length <= 1) return;
+        if (SupportsTransfer)
         {
-            _isLeader = false;
-            return;
+            if (await TransferAsync(awaitsOutcome: true) is not { } error)
+            {
+                _isLeader = false;
+                return;
+            }
+
+            ServerLog.LeavesAsLeader(logger, error);
         }
 
         ProposalResult removed = await consensus.ChangeConfigurationAsync(new ConfigurationChange(ConfigurationChangeKind.Remove, id));
@@ -59,15 +88,54 @@ internal sealed class LeaveSequence(IConsensus consensus, ServerLookup servers, 
         }
     }
 
-    private async ValueTask<bool> TransferAsync()
+    /// <summary>Probes the other voters, because Raft and gossip need seconds to notice that they have stopped too.</summary>
+    private async Task<bool> HasOtherQuorumAsync(Func<ServerTags, CancellationToken, Task<bool>> isReachable)
     {
-        foreach (ServerTags server in servers.All)
+        string[] voters = Voters;
+        int missing = (voters.Length / 2) + 1;
+        using var timeout = new CancellationTokenSource(ProbeTimeout, time);
+        IEnumerable<ServerTags> others = voters.Where(voter => voter != id).Select(servers.ById).OfType<ServerTags>();
+        await foreach (Task<bool> probe in Task.WhenEach(others.Select(server => isReachable(server, timeout.Token))))
         {
-            if (!BuildVersion.IsAtLeast(server.Build, s_handOverSince)) return false;
+            if (await probe && --missing == 0) break;
         }
 
-        if (await consensus.TransferLeadershipAsync() is not { } error) return true;
-        ServerLog.LeavesAsLeader(logger, error);
-        return false;
+        await timeout.CancelAsync();
+        return missing == 0;
+    }
+
+    /// <summary>
+    /// Holds new RPCs, finishes those that a loss of leadership would fail, and transfers leadership. Then waits for the successor, which
+    /// cannot announce itself once the RPC port is closed. Returns the error, or null.
+    /// </summary>
+    /// <param name="awaitsOutcome">Whether to wait as long as Raft tries, because it accepts no configuration change until then.</param>
+    private async Task<string?> TransferAsync(bool awaitsOutcome)
+    {
+        using var timeout = new CancellationTokenSource(TransferTimeout, time);
+        readiness.IsHandingOver = true;
+        try
+        {
+            // A slow disk must leave time for the transfer, which also reports any lasting error of this step.
+            await Task.WhenAny(FinishRequestsAsync(), Task.Delay(TransferTimeout / 2, time));
+            CancellationToken limit = awaitsOutcome ? CancellationToken.None : timeout.Token;
+            if (await consensus.TransferLeadershipAsync(serverId: null, limit) is { } error) return error;
+            while (!timeout.IsCancellationRequested && consensus.Status is { Role: RaftRole.Leader } or { LeaderAddress: "" })
+                await Task.Delay(PollInterval, time);
+            return null;
+        }
+        catch (OperationCanceledException) when (timeout.IsCancellationRequested)
+        {
+            return "no other server took over in time";
+        }
+        finally
+        {
+            readiness.IsHandingOver = false;
+        }
+    }
+
+    /// <summary>Waits for the consistent reads and writes in flight. The heartbeats also show Raft which voters can take over.</summary>
+    private async Task FinishRequestsAsync()
+    {
+        if (await consensus.VerifyLeaderAsync() is null && consensus.HasPendingProposals) await consensus.BarrierAsync();
     }
 }

@@ -71,6 +71,15 @@ internal static partial class ServerLog
     [LoggerMessage(5422, LogLevel.Warning, "failed to leave raft configuration gracefully, timeout")]
     public static partial void StillInConfiguration(ILogger logger);
 
+    [LoggerMessage(5423, LogLevel.Information, "transferred leadership before stopping")]
+    public static partial void TransferredBeforeStop(ILogger logger);
+
+    [LoggerMessage(5424, LogLevel.Warning, "failed to transfer leadership before stopping: error={Error}")]
+    public static partial void StopsAsLeader(ILogger logger, string error);
+
+    [LoggerMessage(5425, LogLevel.Information, "stopping without a leadership transfer, because the other reachable voters are no quorum")]
+    public static partial void NoSuccessor(ILogger logger);
+
     [LoggerMessage(5440, LogLevel.Debug, "successfully established leadership: duration={Duration}")]
     public static partial void Established(ILogger logger, TimeSpan duration);
 

@@ -74,6 +74,8 @@ internal sealed class ServerContext(
 
     public bool IsLeaving => Readiness.IsLeaving;
 
+    public bool IsHandingOver => Readiness.IsHandingOver;
+
     public string? FenceReason => raft.Fence.Reason;
 
     public ILogger CreateLogger(string name) => agent.Loggers.CreateLogger(name);

@@ -45,10 +45,8 @@ namespace Consul.Fast.Daemon.Server;
 /// </summary>
 internal sealed class ServerNode : IAgentRole
 {
-    /// <summary>
-    /// How long in-flight RPCs may run when a leaving server closes its port. Waiting for blocking queries would take minutes.
-    /// </summary>
-    private static readonly TimeSpan PortDrainTime = TimeSpan.FromSeconds(1);
+    /// <summary>How long in-flight RPCs may run when a server closes its port.</summary>
+    private static readonly TimeSpan PortDrainTime = TimeSpan.FromSeconds(2);
 
     /// <summary>How often coordinate updates are written.</summary>
     private static readonly TimeSpan CoordinatePeriod = TimeSpan.FromSeconds(5);
@@ -120,7 +118,7 @@ internal sealed class ServerNode : IAgentRole
         _port = new RpcPort(config, registry, insecure, routed.Others.Snapshots, raft, grpc, tls, timers, metrics, loggers);
         _gauges = new ServerGauges(server, leadership.Sessions, lan, raft.Storage.Log, metrics);
         _diskGauges = new DiskGauges(config.Node.DevMode ? "" : config.Node.DataDir, metrics, time);
-        _leave = new LeaveSequence(raft.Node, network.Servers, config.Node.Id, time, server.Logger);
+        _leave = new LeaveSequence(raft.Node, network.Servers, server.Readiness, config.Node.Id, time, server.Logger);
         _bootstrapper = CreateBootstrapper(server);
     }
 
@@ -156,6 +154,10 @@ internal sealed class ServerNode : IAgentRole
 
     /// <summary>Null if this server does not accept cluster peers.</summary>
     public IPeerListener? Peers { get; }
+
+    /// <summary>Whether this server's dataplanes have another server to connect to.</summary>
+    public bool HasOtherDataplaneServer =>
+        new ReadyServers(_server, Network.Servers).Find().Any(other => other.ServesDataplanes && other.Id != Config.Node.Id);
 
     private AgentConfig Config => _server.Agent.Config;
 
@@ -288,6 +290,15 @@ internal sealed class ServerNode : IAgentRole
         ServerLog.WaitingToDrain(Logger, GoDuration.Format(Config.Server.LeaveDrainTime));
         await Task.Delay(Config.Server.LeaveDrainTime, Time);
         await _leave.AwaitRemovalAsync();
+        await _port.DrainAsync(PortDrainTime);
+    }
+
+    /// <summary>Transfers leadership and drains the RPC port, before a stop after which this server remains a member.</summary>
+    public async Task DrainAsync()
+    {
+        await _leave.StepDownAsync(async (other, timeout) => (await Network.Probe.GetStatsAsync(other, timeout)).Error is null);
+        // A new leader could not connect to this server, so the RPCs that wait for one must be retried elsewhere.
+        if (Consensus.Status.LeaderAddress.Length == 0) _server.Readiness.IsLeaving = true;
         await _port.DrainAsync(PortDrainTime);
     }
 

@@ -5,6 +5,7 @@ internal sealed class ServerReadiness
 {
     private volatile bool _isEstablished;
     private volatile bool _isRestoring;
+    private volatile bool _isHandingOver;
     private volatile bool _isLeaving;
 
     /// <summary>Raised after a flag was written.</summary>
@@ -35,7 +36,18 @@ internal sealed class ServerReadiness
         }
     }
 
-    /// <summary>Whether this server has started to leave the cluster. Written by the server node.</summary>
+    /// <summary>Whether new RPCs must wait for this leader's successor. Written by the leave sequence.</summary>
+    public bool IsHandingOver
+    {
+        get => _isHandingOver;
+        set
+        {
+            _isHandingOver = value;
+            Changed?.Invoke();
+        }
+    }
+
+    /// <summary>Whether this server has started to leave the cluster, or stops without a leader. Written by the server node.</summary>
     public bool IsLeaving
     {
         get => _isLeaving;

@@ -28,6 +28,7 @@ public sealed class AgentRunnerTests : IDisposable
         (int exitCode, string log) = await RunAsync(new NodeConfig { LeaveOnTerminate = false, SkipLeaveOnInterrupt = true }, signal);
         Assert.Equal(1, exitCode);
         Assert.Contains("Graceful shutdown disabled. Exiting", log, StringComparison.Ordinal);
+        Assert.True(_process.Drained);
         Assert.False(_process.Left);
     }
 
@@ -189,6 +190,8 @@ public sealed class AgentRunnerTests : IDisposable
 
         public bool Left { get; private set; }
 
+        public bool Drained { get; private set; }
+
         public int Reloads { get; private set; }
 
         /// <summary>The runner first reads this property when startup has finished.</summary>
@@ -212,6 +215,12 @@ public sealed class AgentRunnerTests : IDisposable
         public Task<string?> ReloadAsync() => Task.FromResult(++Reloads == 1 ? null : "bad");
 
         public void DeferLeave() => throw new NotSupportedException();
+
+        public Task DrainAsync()
+        {
+            Drained = true;
+            return Task.CompletedTask;
+        }
 
         public Task LeaveAsync()
         {

@@ -11,6 +11,7 @@ public sealed class LeaveSequenceTests
 {
     private readonly StubConsensus _raft = new() { Configuration = (Create("a", "b", "c"), 1) };
     private readonly ServerLookup _servers = new("dc1");
+    private readonly ServerReadiness _readiness = new();
     private readonly LogLines _log = new();
 
     [Fact]
@@ -50,6 +51,19 @@ public sealed class LeaveSequenceTests
     }
 
     [Fact]
+    public async Task Stopping_leader_remains_a_voter_and_serves_again_when_the_transfer_fails()
+    {
+        foreach (string id in (string[])["b", "c"])
+            _servers.OnMemberEvent(new MemberEvent(MemberEventKind.Join, TestMembers.ServerMember(id, ("id", id))));
+        _raft.Lead(true);
+        _raft.TransferError = "cannot find peer";
+        await Leave().StepDownAsync(static (_, _) => Task.FromResult(true));
+        Assert.Empty(_raft.Changes);
+        Assert.False(_readiness.IsHandingOver);
+        Assert.Equal("Warning: failed to transfer leadership before stopping: error=cannot find peer", Assert.Single(_log.Lines));
+    }
+
+    [Fact]
     public async Task Lone_server_just_leaves()
     {
         _raft.Configuration = (Create("a"), 1);
@@ -73,5 +87,5 @@ public sealed class LeaveSequenceTests
     private static ClusterConfiguration Create(params string[] ids) =>
         new([.. ids.Select(static id => new RaftServer(Suffrage.Voter, id, $"{id}:8300"))]);
 
-    private LeaveSequence Leave() => new(_raft, _servers, "a", TimeProvider.System, _log);
+    private LeaveSequence Leave() => new(_raft, _servers, _readiness, "a", TimeProvider.System, _log);
 }

@@ -101,7 +101,7 @@ internal sealed class RpcPort : IProtocolHandlers, IAsyncDisposable
         foreach (TcpConnection connection in _subscribers.Keys) connection.Abort(CloseReason.LocalClose);
     }
 
-    /// <summary>Stops accepting connections and streams, and waits up to the limit for in-flight RPCs to finish.</summary>
+    /// <summary>Stops accepting connections, and drains the RPCs within the limit. Raft keeps its connections.</summary>
     public async Task DrainAsync(TimeSpan limit)
     {
         _acceptor?.Stop();
