@@ -25,6 +25,7 @@ public sealed class PlannedStopTests
         await cluster.PutAsync(client, "watched", "old");
         ulong index = (await client.Api.Get("/v1/kv/watched")).Index;
         var watch = client.Api.Get($"/v1/kv/watched?raw&wait=10m&index={index}");
+        var lockMonitor = client.Api.Get($"/v1/kv/watched?raw&consistent&wait=10m&index={index}");
         cluster.Network.MaxDelay = TimeSpan.FromMilliseconds(2);
 
         // Stopping every server includes the leader and the client's own server.
@@ -43,6 +44,7 @@ public sealed class PlannedStopTests
 
         (await client.Api.Put("/v1/kv/watched", "new")).Expect(200);
         Assert.Equal("new", (await watch).Expect(200).Text);
+        Assert.Equal("new", (await lockMonitor).Expect(200).Text);
     });
 
     [Theory]

@@ -93,7 +93,8 @@ internal sealed class ServerCaller(
                 || RetryRule.AllowsInDatacenter(response.Outcome, isRepeatable, error)
                 || (method.IsPromptRead(request) && RetryRule.IsLeaderRejection(error));
             if (cancellation.IsCancellationRequested || !canRetry) return retry.Fail<TReply>(error);
-            if (lostLeader || RetryRule.IsInterrupted(response.Outcome, error)) request = held.Resume(request, sentAt);
+            if (lostLeader || RetryRule.IsInterrupted(response.Outcome, error))
+                request = held.Resume(request, sentAt, response.IsPlannedStop);
             bool isUnreachable = response.Outcome == RpcOutcome.NotSent && leader is null && ++unreached >= servers.Count;
             if (held.IsOver || (isUnreachable && read is { IsUrgent: true })) return retry.Fail<TReply>(error);
             // After a connection failure, try the next server immediately; back off only when all have been tried.

@@ -37,11 +37,12 @@ internal struct HoldTimer(TimeSpan hold, TimeProvider time, TimeSpan extension =
     /// consistent: lock holders watch their lock with such a query, and must learn of a failure without delay.
     /// </summary>
     /// <param name="sentAt">The timestamp of the interrupted attempt.</param>
+    /// <param name="isPlannedStop">Whether the server stopped in an orderly way, which is no failure.</param>
     /// <returns>The request to retry.</returns>
-    public TRequest Resume<TRequest>(TRequest request, long sentAt)
+    public TRequest Resume<TRequest>(TRequest request, long sentAt, bool isPlannedStop = false)
     {
         TimeSpan waited = time.GetElapsedTime(sentAt);
-        if (request is QueryRequest { MinQueryIndex: > 0, RequireConsistent: false } read)
+        if (request is QueryRequest { MinQueryIndex: > 0 } read && (isPlannedStop || !read.RequireConsistent))
             _blocked += waited < WaitOf(read) ? waited : WaitOf(read);
         return WithRemainingWait(request, waited);
     }

@@ -6,6 +6,9 @@ internal interface IRpcSession
     /// <summary>The reason no stream can be opened, or null if one can.</summary>
     string? OpenFailure { get; }
 
+    /// <summary>Whether the server has announced an orderly close.</summary>
+    bool IsCloseAnnounced { get; }
+
     /// <summary>The reason the session ended; null while it is open.</summary>
     string? CloseText { get; }
 

@@ -16,6 +16,8 @@ internal sealed class YamuxRpcSession : IRpcSession
 
     public string? OpenFailure => _session.OpenFailure;
 
+    public bool IsCloseAnnounced => _session.IsCloseAnnounced;
+
     public string? CloseText => _session.CloseText;
 
     public Task Completion { get; }

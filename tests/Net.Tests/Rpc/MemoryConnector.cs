@@ -44,6 +44,8 @@ internal sealed class MemorySession(ServerUnderTest? server) : IRpcSession
 
     public string? OpenFailure { get; set; }
 
+    public bool IsCloseAnnounced => false;
+
     public string? CloseText { get; private set; }
 
     public Task Completion => _completion.Task;

@@ -59,7 +59,7 @@ internal sealed class LeaderCaller(LeaderRoute route, RpcPool pool, TimeSpan hol
                 error = NeedsNextLeader(method, request, response.Error!) ? RpcErrors.NoLeader : response.Error!;
                 if (!retry.Allows(response.Outcome, error) && !RetryRule.AllowsInDatacenter(response.Outcome, isRepeatable, error))
                     return retry.Fail<TReply>(error);
-                if (RetryRule.IsInterrupted(response.Outcome, error)) request = held.Resume(request, sentAt);
+                if (RetryRule.IsInterrupted(response.Outcome, error)) request = held.Resume(request, sentAt, response.IsPlannedStop);
             }
 
             if (!await WaitAsync(step, seen, held, cancellation)) return retry.Fail<TReply>(error!);

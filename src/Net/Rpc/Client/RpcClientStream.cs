@@ -252,6 +252,7 @@ internal sealed class RpcClientStream
         if (call is null) return;
         string error = failure ?? RpcErrors.EndOfFile;
         if (RpcErrors.IsEofLike(error)) _connection.Drop(error);
+        call.IsPlannedStop = _connection.IsCloseAnnounced;
         call.Finish(RpcOutcome.Broken, RpcErrors.MakingCallPrefix + error, keepStream: false);
     }
 

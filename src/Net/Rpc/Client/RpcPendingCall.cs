@@ -17,6 +17,9 @@ internal abstract class RpcPendingCall : IThreadPoolWorkItem
     /// <summary>The method's name and header bytes.</summary>
     public abstract RpcName Name { get; }
 
+    /// <inheritdoc cref="RpcResponse{T}.IsPlannedStop"/>
+    public bool IsPlannedStop { get; set; }
+
     protected RpcOutcome Outcome { get; private set; }
 
     protected string? Error { get; private set; }

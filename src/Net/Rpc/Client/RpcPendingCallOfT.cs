@@ -39,6 +39,7 @@ internal sealed class RpcPendingCall<TRequest, TReply>(RpcMethodCall<TRequest, T
         _core.Reset();
         _request = default!;
         _reply = default!;
+        IsPlannedStop = false;
         method.Return(this);
         return response;
     }
@@ -48,5 +49,6 @@ internal sealed class RpcPendingCall<TRequest, TReply>(RpcMethodCall<TRequest, T
     public void OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
         _core.OnCompleted(continuation, state, token, flags);
 
-    protected override void Complete() => _core.SetResult(new RpcResponse<TReply>(Outcome, _reply, Error));
+    protected override void Complete() =>
+        _core.SetResult(new RpcResponse<TReply>(Outcome, _reply, Error) { IsPlannedStop = IsPlannedStop });
 }

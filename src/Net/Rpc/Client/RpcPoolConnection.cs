@@ -36,6 +36,9 @@ internal sealed class RpcPoolConnection
     /// <summary>Whether further RPCs should use another connection.</summary>
     public bool IsFull => Volatile.Read(ref _calls) >= Pool.Settings.CallsMax;
 
+    /// <inheritdoc cref="IRpcSession.IsCloseAnnounced"/>
+    public bool IsCloseAnnounced => _session.IsCloseAnnounced;
+
     /// <summary>Grows whenever a part of a reply arrives.</summary>
     public long Reads => Volatile.Read(ref _reads);
 

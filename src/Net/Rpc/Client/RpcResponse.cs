@@ -40,5 +40,8 @@ public readonly struct RpcResponse<T>
     /// </summary>
     public string? Error { get; }
 
+    /// <summary>Whether the connection broke after the server had announced its stop.</summary>
+    public bool IsPlannedStop { get; internal init; }
+
     public bool IsSuccess => Outcome == RpcOutcome.Success;
 }
