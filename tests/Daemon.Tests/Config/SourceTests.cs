@@ -15,6 +15,7 @@ public sealed class SourceTests
     [InlineData("check { script = \"x\" }", "failed to parse source: 1 error occurred:\n\t* invalid config key check.script (\"script\" is gone, use \"args\": args = [\"/bin/sh\", \"-c\", \"...\"])\n\n")]
     [InlineData("retry_interval = 5", "failed to parse source: 1 error(s) decoding:\n\n* 'retry_interval' expected type 'string', got unconvertible type 'int', value: '5' (write a duration in quotes, such as \"5s\")")]
     [InlineData("api_version = 1.10", "failed to parse source: 1 error(s) decoding:\n\n* 'api_version' expected type 'string', got unconvertible type 'float64', value: '1.1' (write the value in quotes)")]
+    [InlineData("session_ttl_min = true", "failed to parse source: 1 error(s) decoding:\n\n* 'session_ttl_min' expected type 'string', got unconvertible type 'bool', value: 'true' (write a duration in quotes, such as \"30s\")")]
     [InlineData("datacenter = true", "failed to parse source: 1 error(s) decoding:\n\n* 'datacenter' expected type 'string', got unconvertible type 'bool', value: 'true' (write \"true\", in quotes)")]
     public void Hcl_error_uses_Consul_wording(string text, string expected) =>
         Assert.Equal(expected, ConfigSetup.AssertParseFails(text));

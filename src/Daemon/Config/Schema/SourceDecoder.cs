@@ -77,7 +77,7 @@ internal sealed class SourceDecoder
     {
         // The agent's own partition only causes a warning.
         KeyType.String when node.Name is "partition" or "destination_partition" && path != "partition" => Partition(value, path),
-        KeyType.Duration when Only(value) is long or double => MissingUnit(value, path),
+        KeyType.Duration when Only(value) is bool or long or double => DurationMismatch(value, path),
         KeyType.String or KeyType.Duration => Text(value, path),
         KeyType.Bool => Bool(value, path),
         KeyType.Int => Integer(value, path, "int"),
@@ -180,10 +180,10 @@ internal sealed class SourceDecoder
         return null;
     }
 
-    private object? MissingUnit(object value, string path)
+    private object? DurationMismatch(object value, string path)
     {
-        string found = GoValueText.Format(value);
-        _errors.Add($"{GoValueText.Mismatch(value, path, "string", found)} (write a duration in quotes, such as \"{found}s\")");
+        string found = GoValueText.Format(value), seconds = value is bool ? "30" : found;
+        _errors.Add($"{GoValueText.Mismatch(value, path, "string", found)} (write a duration in quotes, such as \"{seconds}s\")");
         return null;
     }
 
