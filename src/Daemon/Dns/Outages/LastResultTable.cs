@@ -17,6 +17,9 @@ internal sealed class LastResultTable(long limit)
     private readonly LinkedList<(CacheKey Key, LastResult Last)> _newestFirst = [];
     private long _bytes;
 
+    /// <summary>The start of the latest read that removed a result. Reads from before that time add no results.</summary>
+    private long _invalidatedAt;
+
     public bool IsEmpty => Volatile.Read(ref _bytes) == 0;
 
     public LastResult? Find(in CacheKey key)
@@ -39,6 +42,7 @@ internal sealed class LastResultTable(long limit)
             }
             else
             {
+                if (result.ReadAt < _invalidatedAt) return;
                 _entries.Add(key, _newestFirst.AddFirst((key, result)));
             }
 
@@ -48,13 +52,20 @@ internal sealed class LastResultTable(long limit)
         }
     }
 
-    public void Remove(in CacheKey key)
+    /// <summary>Removes a result after a denial or an empty reply. The late reply to an earlier read cannot bring it back.</summary>
+    public void Invalidate(in CacheKey key, long readAt)
     {
         lock (_gate)
         {
-            if (!_entries.Remove(key, out var node)) return;
-            _bytes -= node.Value.Last.Bytes;
-            _newestFirst.Remove(node);
+            if (Remove(key)) _invalidatedAt = Math.Max(_invalidatedAt, readAt);
         }
+    }
+
+    private bool Remove(in CacheKey key)
+    {
+        if (!_entries.Remove(key, out var node)) return false;
+        _bytes -= node.Value.Last.Bytes;
+        _newestFirst.Remove(node);
+        return true;
     }
 }

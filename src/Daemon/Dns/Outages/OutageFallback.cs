@@ -107,7 +107,8 @@ internal sealed class OutageFallback(AgentConfig config, RpcServices services, L
         if (result.Error is { } error)
         {
             if (RpcErrors.IsTokenNotFound(error)) _table = new LastResultTable(BytesMax);
-            else if (RpcErrors.IsPermissionDenied(error) || ZoneResult.Create(error).Kind == ZoneResultKind.Unknown) table.Remove(key);
+            else if (RpcErrors.IsPermissionDenied(error) || ZoneResult.Create(error).Kind == ZoneResultKind.Unknown)
+                table.Invalidate(key, readAt);
         }
         else if (SelectRetained(result.Value) is { } value)
         {
@@ -117,7 +118,7 @@ internal sealed class OutageFallback(AgentConfig config, RpcServices services, L
         }
         else
         {
-            table.Remove(key);
+            table.Invalidate(key, readAt);
         }
 
         return result;

@@ -24,6 +24,17 @@ public sealed class LastResultTableTests
         Assert.Equal("new", _table.Find(Key('a'))?.Value);
     }
 
+    [Fact]
+    public void Overtaken_reply_does_not_undo_a_denial()
+    {
+        _table.Set(Key('a'), new LastResult("", 1, ReadAt: 1, default));
+        _table.Invalidate(Key('a'), readAt: 3);
+        _table.Set(Key('a'), new LastResult("", 1, ReadAt: 2, default));
+        Assert.Empty(ListNames());
+        _table.Set(Key('a'), new LastResult("", 1, ReadAt: 4, default));
+        Assert.Equal("a", ListNames());
+    }
+
     private static CacheKey Key(char name) => new("", "", "", $"{name}", "");
 
     private string ListNames() => string.Concat("abcd".Where(name => _table.Find(Key(name)) is not null));
