@@ -69,7 +69,7 @@ public sealed class TrustStoreTests : IDisposable
     public async Task Login_verifies_AWS_against_the_store()
     {
         using Agent agent = await StartAsync();
-        // The agent stands in for STS. Its HTTP error shows that the handshake succeeded.
+        // The agent acts as the STS server. Its HTTP error shows that the handshake succeeded.
         CommandResult login = await CommandResult.Create(
             [
                 "login", $"-http-addr={Url}", $"-ca-file={CaFile}", "-method=aws", "-token-sink-file=token", "-aws-auto-bearer-token",
