@@ -102,8 +102,8 @@ internal sealed class ServerNode : IAgentRole
         AddRecoveryServices(server, methods, mesh, schedule);
 
         ServerRoutes routed = routes.Set(new ServerRoutes(
-            config, server, rpc.Gate, network.Servers, rpc.Others, methods, new GuardedSnapshots(snapshots, server.Tokens), network.Pool,
-            network.Dialer, server.Logger, audit));
+            config, rpc, network.Servers, methods, new GuardedSnapshots(snapshots, server.Tokens), network.Pool, network.Dialer,
+            server.Logger, audit));
         GrpcServer grpc = CreateGrpcServer(rpc, routed);
         Peers = _peering.CreateListener(grpc.Host, routed.Others);
         AutoConfigService? autoConfig =

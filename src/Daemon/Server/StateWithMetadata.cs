@@ -10,7 +10,9 @@ namespace Consul.Fast.Daemon.Server;
 /// <summary>Appends system metadata to a snapshot's state. It overrides the snapshot's own entries, because the last record wins.</summary>
 /// <param name="state">The original stream. The caller disposes it.</param>
 /// <param name="entries">Enumerated once, when the original stream has ended.</param>
-internal sealed class StateWithMetadata(Stream state, IEnumerable<SystemMetadataEntry> entries) : ForwardStream
+/// <param name="writeRecords">Writes further records at that time; null for none.</param>
+internal sealed class StateWithMetadata(
+    Stream state, IEnumerable<SystemMetadataEntry> entries, Action<IBufferWriter<byte>>? writeRecords = null) : ForwardStream
 {
     private ReadOnlyMemory<byte>? _records;
 
@@ -40,14 +42,14 @@ internal sealed class StateWithMetadata(Stream state, IEnumerable<SystemMetadata
 
     private int ReadRecords(Span<byte> buffer)
     {
-        ReadOnlyMemory<byte> records = _records ?? Encode(entries);
+        ReadOnlyMemory<byte> records = _records ?? Encode();
         int count = Math.Min(buffer.Length, records.Length);
         records.Span[..count].CopyTo(buffer);
         _records = records[count..];
         return count;
     }
 
-    private static byte[] Encode(IEnumerable<SystemMetadataEntry> entries)
+    private byte[] Encode()
     {
         var output = new ArrayBufferWriter<byte>();
         foreach (SystemMetadataEntry entry in entries)
@@ -56,6 +58,7 @@ internal sealed class StateWithMetadata(Stream state, IEnumerable<SystemMetadata
             SystemMetadataEntryCodec.Write(new MsgPackWriter(output), entry);
         }
 
+        writeRecords?.Invoke(output);
         return output.WrittenSpan.ToArray();
     }
 }

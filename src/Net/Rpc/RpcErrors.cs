@@ -54,6 +54,7 @@ public static class RpcErrors
     public const string KeyReused = "the idempotency key was already used for a different request";
     public const string ResultNotRetained = "the write was already processed, but its result was too large to retain";
     public const string RetryTooOld = "the outcome of the write is unknown, because it is older than the retained write results";
+    public const string WriteFenced = "another attempt of the write has already ended, and its result was not retained";
 
     /// <summary>The error for a cancelled RPC.</summary>
     public const string Canceled = "context canceled";

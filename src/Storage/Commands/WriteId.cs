@@ -37,6 +37,13 @@ public sealed record WriteId
     [Field(OmitEmptyInMsgPack = true)]
     public ulong Owner { get; init; }
 
+    /// <summary>
+    /// Distinguishes the requests that a client sends with one key. An agent's retries of a request share it. Zero without a key, in the
+    /// log, and after a server of an earlier release has forwarded the write.
+    /// </summary>
+    [Field(OmitEmptyInMsgPack = true)]
+    public ulong Nonce { get; init; }
+
     /// <summary>Whether the ID is derived from a client's idempotency key.</summary>
     public bool HasKey => Fingerprint != 0;
 

@@ -89,7 +89,7 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
         new FederationService(this, Queries, Commands).AddTo(Local);
         var dialer = new RpcDialer(new TcpDialer());
         _pool = new RpcPool(dialer, new RpcPoolSettings { Datacenter = Datacenter }, _timers, NullLogger.Instance);
-        LeaderRoute route = Route = new LeaderRoute(this, Gate, _servers.GetValueOrDefault, NullLogger.Instance);
+        LeaderRoute route = Route = new LeaderRoute(this, Gate, Commands, _servers.GetValueOrDefault, NullLogger.Instance);
         var leader = new LeaderCaller(route, _pool, options.RpcHoldTimeout, Time, _stopping.Token);
         var archives = new SnapshotCaller(dialer, Datacenter);
         OtherDatacenters = new DatacenterCaller(Datacenters, _pool, options.RpcHoldTimeout, LocalTokens.Contains, Time, NullLogger.Instance);

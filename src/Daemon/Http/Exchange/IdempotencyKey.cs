@@ -46,6 +46,7 @@ internal static class IdempotencyKey
             High = BinaryPrimitives.ReadUInt64BigEndian(id),
             Low = BinaryPrimitives.ReadUInt64BigEndian(id[sizeof(ulong)..]),
             Fingerprint = BinaryPrimitives.ReadUInt64BigEndian(fingerprint) | 1,
+            Nonce = (ulong)Random.Shared.NextInt64() | 1,
         };
     }
 

@@ -13,14 +13,15 @@ namespace Consul.Fast.Daemon.Server.Forwarding;
 /// state, so callers repeat it for each attempt. Thread safe.
 /// </summary>
 /// <param name="findServer">Returns the local datacenter's server with the given Raft address (<c>ip:port</c>), or null.</param>
-internal sealed class LeaderRoute(IServerContext server, LeaderGate gate, Func<string, ServerTags?> findServer, ILogger logger)
+internal sealed class LeaderRoute(
+    IServerContext server, LeaderGate gate, CommandProposer commands, Func<string, ServerTags?> findServer, ILogger logger)
 {
     /// <summary>Rate limit for logging, because many RPCs may be waiting for the same reason.</summary>
     private readonly LogThrottle _untrackedLog = LogThrottle.OncePer(TimeSpan.FromSeconds(1), server.Time);
 
     private volatile Found? _found;
 
-    public LeaderWrites Writes { get; } = new(server, gate);
+    public LeaderWrites Writes { get; } = new(server, gate, new WriteFences(server, commands));
 
     public TimerWheel Timers => server.Store.Watches.Timers;
 

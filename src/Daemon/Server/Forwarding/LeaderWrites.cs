@@ -7,10 +7,10 @@ using Consul.Fast.Storage.Commands;
 namespace Consul.Fast.Daemon.Server.Forwarding;
 
 /// <summary>
-/// Runs the writes that this server handles as the leader. Orders conflicting writes, assigns each write ID to its token, and adds the
-/// <see cref="WriteNotices"/> to the reply. Thread safe.
+/// Runs the writes that this server handles as the leader. Orders conflicting writes, assigns each write ID to its token, stops late
+/// attempts, and adds the <see cref="WriteNotices"/> to the reply. Thread safe.
 /// </summary>
-internal sealed class LeaderWrites(IServerContext server, LeaderGate gate)
+internal sealed class LeaderWrites(IServerContext server, LeaderGate gate, WriteFences fences)
 {
     /// <summary>A write that has waited this long for its turn fails, so that a backlog without callers ends quickly.</summary>
     private static readonly TimeSpan TurnTimeout = TimeSpan.FromSeconds(30);
@@ -73,14 +73,17 @@ internal sealed class LeaderWrites(IServerContext server, LeaderGate gate)
         TRequest request, Func<TRequest, ValueTask<RpcResult<TReply>>> write, Func<TRequest, ValueTask<RpcResult<TReply>>>? reroute)
     {
         int before = server.Store.Current.Level;
+        WriteId? retry = null;
         if (request is IIdentifiedWrite { WriteId: { } id } identified)
         {
             bool hasOwner = before >= WriteId.OwnerLevel && server.Tokens.IsEnabled;
             ulong owner = hasOwner ? HashAccessor(await server.Tokens.GetAccessorAsync(identified.Token)) : 0;
-            if (owner != id.Owner) request = (TRequest)identified.WithWriteId(id with { Owner = owner });
+            if (fences.Stops(id)) return RpcResult<TReply>.Fail(RpcErrors.WriteFenced);
+            if (owner != id.Owner || id.Nonce != 0) request = (TRequest)identified.WithWriteId(id with { Owner = owner, Nonce = 0 });
+            if (id.MayBeApplied && before >= WriteId.Level) retry = id with { Owner = owner };
         }
 
-        RpcResult<TReply> result = await write(request);
+        RpcResult<TReply> result = await (retry is null ? write(request) : fences.RunRetryAsync(retry, request, write));
         bool isRejected = result.Error is { } error && RetryRule.IsLeaderRejection(error);
         if (isRejected && reroute is not null && request is IIdentifiedWrite { WriteId: null }) return await reroute(request);
         int after = server.Store.Current.Level;

@@ -17,17 +17,14 @@ internal sealed class ServerRoutes : IAsyncDisposable
     private readonly Task _roundsTask;
 
     /// <param name="servers">Looks up the leader by address.</param>
-    /// <param name="others">Forwards RPCs to other datacenters.</param>
     /// <param name="local">The local RPC handlers.</param>
     /// <param name="snapshots">Saves and restores snapshots locally.</param>
     /// <param name="pool">Connections to the other servers.</param>
     /// <param name="dialer">Opens connections for snapshot transfers.</param>
     public ServerRoutes(
         AgentConfig config,
-        ServerContext server,
-        LeaderGate gate,
+        RpcContext rpc,
         ServerLookup servers,
-        DatacenterCaller others,
         MethodTable local,
         ISnapshots snapshots,
         RpcPool pool,
@@ -35,7 +32,8 @@ internal sealed class ServerRoutes : IAsyncDisposable
         ILogger logger,
         AuditLog? audit = null)
     {
-        LeaderRoute route = _route = new LeaderRoute(server, gate, servers.ByAddress, logger);
+        (ServerContext server, LeaderGate gate, DatacenterCaller others) = (rpc.Server, rpc.Gate, rpc.Others);
+        LeaderRoute route = _route = new LeaderRoute(server, gate, rpc.Commands, servers.ByAddress, logger);
         LeaderCaller leader = Leader = new LeaderCaller(route, pool, server.Config.Server.RpcHoldTimeout, server.Time, _stopping.Token);
         var archives = new SnapshotCaller(dialer, server.Datacenter);
         var remoteArchives = new DatacenterSnapshots(others.Routes, archives, others.IsLocalToken);

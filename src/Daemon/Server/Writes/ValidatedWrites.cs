@@ -28,22 +28,6 @@ internal static class ValidatedWrites
     }
 
     /// <summary>
-    /// Completes an authorized write that a lock delay stops. If an agent's earlier attempt may still arrive, the rejection is logged, so
-    /// that the late attempt cannot take the lock after the delay.
-    /// </summary>
-    /// <returns>The result of an attempt that was applied first, otherwise the reply.</returns>
-    public static async ValueTask<ProposalResult> RejectAsync(this CommandProposer commands, IIdentifiedWrite request, object reply)
-    {
-        if (request.WriteId is { MayBeApplied: true, HasKey: false } id)
-        {
-            ProposalResult logged = await commands.ProposeAsync(new NoOpRequest(), new WriteAttempt(id, Reply: reply));
-            if (ProposalError.Describe(logged) is not null) return logged;
-        }
-
-        return commands.FindResult(request) ?? new ProposalResult(0, reply, null);
-    }
-
-    /// <summary>
     /// Completes a write that has nothing to change. Unless the attempt is certainly the first and has no key, it still goes through the
     /// log: an earlier attempt may have made the change, and a later attempt must not.
     /// </summary>

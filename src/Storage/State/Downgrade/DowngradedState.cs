@@ -33,6 +33,9 @@ public sealed class DowngradedState(Stream state, int level = StateFeature.Suppo
     /// <summary>The level of the content that was kept. Complete once the stream has been read to its end.</summary>
     public SnapshotLevel Level => _downgrade.Level;
 
+    /// <summary>The <see cref="WriteResults.Clock"/> of the converted state. Complete once the stream has been read to its end.</summary>
+    public long ResultClock => _downgrade.ResultClock;
+
     /// <summary>The number of converted bytes that have been read.</summary>
     public long BytesRead { get; private set; }
 

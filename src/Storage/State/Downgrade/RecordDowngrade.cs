@@ -28,6 +28,9 @@ internal sealed class RecordDowngrade(int level, Action<object>? observer)
     /// <summary>The level of the records that were kept so far.</summary>
     public SnapshotLevel Level { get; private set; }
 
+    /// <summary>The <see cref="WriteResults.Clock"/> of the records that were kept so far.</summary>
+    public long ResultClock { get; private set; }
+
     /// <summary>Describes everything that was dropped or changed so far.</summary>
     public IReadOnlyList<string> Warnings => [.. _newer.Skipped, .. _report.Lines];
 
@@ -129,6 +132,7 @@ internal sealed class RecordDowngrade(int level, Action<object>? observer)
         }
 
         Level = Level.Add(WriteId.Feature, required: default, isReplicated: false);
+        ResultClock = Math.Max(ResultClock, row.Clock);
         return level < WriteId.OwnerLevel && row.HasOwnerFields
             ? Encode(_scratch, row.WithoutOwnerFields(), WriteResultCodec.Write) : record;
     }

@@ -1,5 +1,7 @@
+using System.Buffers;
 using Consul.Fast.Consensus;
 using Consul.Fast.Net.Metrics;
+using Consul.Fast.Net.MsgPack;
 using Consul.Fast.Net.Rpc;
 using Consul.Fast.Storage.Commands;
 
@@ -12,10 +14,14 @@ namespace Consul.Fast.Storage.State;
 /// </summary>
 public sealed class WriteResults
 {
+    /// <summary>The result of an ID that is retained only to stop the late attempts of its write.</summary>
+    public static readonly ApplyError Fence = new(RpcErrors.WriteFenced);
+
     internal static readonly WriteResultLimits KeyedLimits = new(100_000, 32 << 20, TimeSpan.FromHours(24));
     internal static readonly WriteResultLimits AutomaticLimits = new(500_000, 32 << 20, TimeSpan.FromMinutes(1));
 
     private static readonly ApplyError s_duplicate = new("the write was already applied");
+    private static readonly byte[]? s_encodedFence = WriteResultValue.Encode(Fence);
 
     private readonly IMetrics _metrics;
 
@@ -40,6 +46,35 @@ public sealed class WriteResults
     {
         ArgumentNullException.ThrowIfNull(id);
         lock (_gate) return TryFind(id, out _);
+    }
+
+    /// <summary>Returns whether an ID is retained for as long as an earlier attempt of its write may still arrive.</summary>
+    /// <param name="isFence">Whether the ID has the result <see cref="Fence"/>.</param>
+    public bool ContainsRetry(WriteId id, out bool isFence)
+    {
+        ArgumentNullException.ThrowIfNull(id);
+        bool isFound;
+        WriteResult row;
+        lock (_gate) isFound = _retried.TryFind(id, out row);
+        isFence = isFound && row.Value.AsSpan().SequenceEqual(s_encodedFence);
+        return isFound;
+    }
+
+    /// <summary>
+    /// Writes a snapshot record with the result <see cref="Fence"/> for each retry, so that its earlier attempts cannot change a restored
+    /// state either.
+    /// </summary>
+    /// <param name="clock">The restored state's <see cref="Clock"/>.</param>
+    public void WriteFences(IBufferWriter<byte> output, long clock)
+    {
+        ulong sequence = 0;
+        foreach (WriteResult row in CaptureCommitted().Retried)
+        {
+            output.Write([(byte)CommandType.WriteResult]);
+            WriteResultCodec.Write(
+                new MsgPackWriter(output),
+                row with { Sequence = ++sequence, Caller = 0, FollowsGap = false, Clock = clock, Value = s_encodedFence });
+        }
     }
 
     /// <summary>Looks up the result of a write that has been applied.</summary>

@@ -32,7 +32,8 @@ internal sealed class KvsService(IServerContext server, BlockingQuery queries, C
     {
         long start = Stopwatch.GetTimestamp();
         if (Check(server.Store, request.Op, request.DirEnt) is { } error) return RpcResult<bool>.Fail(error);
-        if (IsDelayed(server.Store, request.Op, request.DirEnt)) return ToReply(await commands.RejectAsync(request, reply: false));
+        // A lock delay that began after the first attempt does not change the result of a retry.
+        if (IsDelayed(server.Store, request.Op, request.DirEnt)) return commands.FindResult(request) is { } first ? ToReply(first) : false;
         if (request.DirEnt.Expiry is not null) request = request with { DirEnt = KvTtl.Stamp(request.DirEnt, server.Time) };
         ProposalResult result = await commands.ProposeAsync(request);
         _applied.RecordSince(start);

@@ -38,8 +38,7 @@ internal sealed class TxnService(
         if (Prepare(request.Ops, caller, out IReadOnlyList<TxnOp> ops) is { } errors)
         {
             // A lock delay that began after the first attempt does not change the result of a retry.
-            if (!errors.Errors!.Any(static each => RpcErrors.IsPermissionDenied(each.What)))
-                first = IsDelayed(ops, caller) ? await commands.RejectAsync(request, errors) : commands.FindResult(request);
+            if (!errors.Errors!.Any(static each => RpcErrors.IsPermissionDenied(each.What))) first = commands.FindResult(request);
             if (first is null) return RpcResult<TxnResponse>.Ok(errors);
         }
 
@@ -53,10 +52,6 @@ internal sealed class TxnService(
         if (response.Errors is null && ops.Any(WritesTransparentProxy)) await virtualIps.EnableOrWarnAsync();
         return RpcResult<TxnResponse>.Ok(TxnAuthorization.Shown(caller.Authorizer, response));
     }
-
-    /// <summary>Returns whether a lock delay stops an operation that the caller is permitted to run.</summary>
-    private bool IsDelayed(IReadOnlyList<TxnOp> ops, ResolvedToken caller) => ops.Any(op =>
-        op.Kv is { } kv && KvsService.IsDelayed(server.Store, kv.Verb, kv.DirEnt) && caller.Authorizer.MayWriteKey(kv.DirEnt.Key));
 
     private async ValueTask<ProposalResult> ReadConsistentAsync(IReadOnlyList<TxnOp> ops) => await queries.Gate.ConfirmAsync() is { } error
         ? new ProposalResult(0, null, error) : new ProposalResult(0, server.Store.Current.ReadTxn(ops), null);

@@ -118,8 +118,10 @@ internal sealed class SnapshotService(
         read.State.Position = 0;
         var compatibility = new SnapshotCompatibility();
         await using var state = new DowngradedState(read.State, level.Value, compatibility.Observe);
-        // The level never falls. It is read while Raft installs the state, when no other write can raise it.
-        await using var leveled = new StateWithMetadata(state, StateWithMetadata.CreateLevelEntries(() => levels.Level));
+        // The level and the fences outlast a restore. They are read while Raft installs the state, when no other write can change them.
+        await using var leveled = new StateWithMetadata(
+            state, StateWithMetadata.CreateLevelEntries(() => levels.Level),
+            output => server.Store.WriteResults.WriteFences(output, state.ResultClock));
         await using var complete = new StateWithMetadata(leveled,
         [
             RestoreMarker.CreatePlaceholder(read.Meta.Index),
