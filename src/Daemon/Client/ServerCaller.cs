@@ -8,7 +8,7 @@ namespace Consul.Fast.Daemon.Client;
 /// Sends an agent's RPCs to the first server in its datacenter's server list. When an RPC fails, that server moves to the end of the list,
 /// so that the next RPC uses another server. Reads that do not block are hedged, and a busy agent sends the first attempt
 /// to the leader where that saves forwarding (<see cref="LeaderShortcut"/>). A blocking query is resent when
-/// <see cref="LagMonitor"/> leaves its server, and a write with an ID when <see cref="OverdueWatch"/> does. Thread safe.
+/// <see cref="LagMonitor"/> leaves its server, and any RPC that is safe to repeat when <see cref="OverdueWatch"/> does. Thread safe.
 /// </summary>
 /// <param name="pool">Connections to the servers.</param>
 /// <param name="servers">The known servers.</param>
@@ -58,12 +58,13 @@ internal sealed class ServerCaller(
             CancellationToken attempt = deadline?.Token ?? cancellation;
             using BlockingReads.Attempt? blocking =
                 isRepeatable && read is { MinQueryIndex: > 0 } ? servers.BlockingReads.Register(server, cancellation) : null;
+            CancellationToken watched = blocking?.Token ?? attempt;
             OverdueWatch? watch = moves < OverdueWatch.MovesMax && MayMove(method, request)
-                ? OverdueWatch.Start(timers, this, server, onStranded: null, attempt) : null;
+                ? OverdueWatch.Start(timers, this, server, onStranded: null, GetLongestWait(request), watched) : null;
             RpcResponse<RpcResult<TReply>> response = await (isRepeatable && read is { MinQueryIndex: 0, WasQueued: false }
                 ? _hedger.CallAsync(server, method, request, attempt)
-                : pool.CallAsync(server, method.Call, request, blocking?.Token ?? watch?.Token ?? attempt));
-            wasMoved = watch?.Finish(response.Outcome, attempt) == true;
+                : pool.CallAsync(server, method.Call, request, watch?.Token ?? watched));
+            wasMoved = watch?.Finish(response.Outcome, watched) == true;
             bool timedOut = attempt.IsCancellationRequested && !cancellation.IsCancellationRequested;
             deadline?.Finish(timers);
             if (response.Error is not { } error)
@@ -127,13 +128,17 @@ internal sealed class ServerCaller(
     }
 
     /// <summary>
-    /// Selects the RPCs that are safe to repeat, but are not hedged. A server may redirect a write to the primary datacenter, and would
-    /// then have to reject its retry.
+    /// Selects the RPCs that are safe to repeat, but are not hedged. A server would have to reject the retry of a write that it redirects
+    /// to the primary datacenter. Only the server knows when a blocking query without a wait time is due.
     /// </summary>
     private bool MayMove<TRequest, TReply>(ServiceMethod<TRequest, TReply> method, TRequest request) =>
         request is IIdentifiedWrite { WriteId: not null } write
-            ? method.Redirect is null && WriteIds?.Covers(write) == true
-            : method.AsRead(request) is { WasQueued: true } && method.IsPromptRead(request);
+            ? WriteIds is { } ids && ids.Covers(write) && !ids.MayBeRedirected(method, request)
+            : method.IsRepeatable(request)
+                && method.AsRead(request) is { MinQueryIndex: 0, WasQueued: true } or { MinQueryIndex: > 0, MaxQueryTime.Ticks: > 0 };
+
+    private static TimeSpan GetLongestWait<TRequest>(TRequest request) =>
+        request is QueryRequest { MinQueryIndex: > 0 } query ? query.LongestWait() : TimeSpan.Zero;
 
     /// <summary>
     /// Returns whether the first retry is immediate, as when a server stops. Blocking queries back off, because they all fail together.

@@ -1,3 +1,5 @@
+using Consul.Fast.Daemon.Rpc;
+
 namespace Consul.Fast.Daemon.Client;
 
 /// <summary>

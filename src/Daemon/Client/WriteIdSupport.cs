@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Gossip.Node;
 using Consul.Fast.Storage.Commands;
 
@@ -9,9 +10,12 @@ internal sealed class WriteIdSupport(OutdatedServers outdated, string datacenter
 {
     private readonly Lock _gate = new();
 
-    /// <summary>The live servers whose cluster has the required state level.</summary>
-    private readonly HashSet<string> _announcers = new(StringComparer.Ordinal);
+    /// <summary>The live servers whose cluster has the required state level, with the primary datacenter that each names.</summary>
+    private readonly Dictionary<string, string> _announcers = new(StringComparer.Ordinal);
     private volatile bool _isAnnounced;
+
+    /// <summary>How the servers redirect writes; null unless they agree on the primary datacenter.</summary>
+    private volatile PrimaryRouting? _routing;
 
     /// <summary>Whether no live server would drop the ID from a write that it forwards.</summary>
     public bool IsForwarded => outdated.AllAccept(WriteId.Level, datacenter);
@@ -20,8 +24,12 @@ internal sealed class WriteIdSupport(OutdatedServers outdated, string datacenter
     public bool NeedsId(IIdentifiedWrite write) => write.WriteId is null && Covers(write);
 
     /// <summary>Returns whether the servers are known to honor an ID on a write.</summary>
-    public bool Covers(IIdentifiedWrite write) =>
-        _isAnnounced && (write.Datacenter.Length == 0 || write.Datacenter == datacenter) && IsForwarded;
+    public bool Covers(IIdentifiedWrite write) => _isAnnounced && IsLocal(write.Datacenter) && IsForwarded;
+
+    /// <summary>Returns whether a server may send a write to the primary datacenter, which removes the ID that an agent has added.</summary>
+    public bool MayBeRedirected<TRequest, TReply>(ServiceMethod<TRequest, TReply> method, TRequest request) =>
+        method.Redirect is { } redirect
+        && !(_routing is { } routing && redirect(request, routing) is { Error: null } placed && IsLocal(method.GetDatacenter(placed.Value)));
 
     /// <summary>Handles a LAN member event. Does not block.</summary>
     public void OnMemberEvent(MemberEvent memberEvent)
@@ -30,9 +38,13 @@ internal sealed class WriteIdSupport(OutdatedServers outdated, string datacenter
             && server.Datacenter == datacenter && server.ClusterLevel >= WriteId.Level;
         lock (_gate)
         {
-            if (announces) _announcers.Add(memberEvent.Member.Name);
-            else _announcers.Remove(memberEvent.Member.Name);
+            if (announces) _announcers[memberEvent.Member.Name] = memberEvent.Member.Tag(ServerTags.PrimaryTag);
+            else if (!_announcers.Remove(memberEvent.Member.Name)) return;
             _isAnnounced = _announcers.Count > 0;
+            _routing = _announcers.Values.Where(static name => name.Length > 0).Distinct().ToArray() is [var primary]
+                ? new PrimaryRouting(isEnabled: true, datacenter, primary, replicatesTokens: static () => true) { HasMesh = true } : null;
         }
     }
+
+    private bool IsLocal(string target) => target.Length == 0 || target == datacenter;
 }

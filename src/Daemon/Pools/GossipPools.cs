@@ -153,10 +153,15 @@ internal sealed class GossipPools : IAsyncDisposable
         }
     }
 
-    /// <summary>Announces the cluster's state level in the LAN pool. Does not wait for the broadcast.</summary>
+    /// <summary>Announces the cluster's state level and primary datacenter in the LAN pool. Does not wait for the broadcast.</summary>
     public void AnnounceLevel(int level)
     {
-        lock (_announcing) _clusterLevel = level.ToString(CultureInfo.InvariantCulture);
+        lock (_announcing)
+        {
+            _clusterLevel = level.ToString(CultureInfo.InvariantCulture);
+            _optionalTags[ServerTags.PrimaryTag] = _config.Node.PrimaryDatacenter;
+        }
+
         AnnounceTags(_lan);
     }
 

@@ -25,6 +25,9 @@ internal sealed record ServerTags
     /// <summary>The tag that holds <see cref="ClusterLevel"/>.</summary>
     public const string ClusterLevelTag = "cf_state";
 
+    /// <summary>The tag that holds the name of the primary datacenter. It is advertised with <see cref="ClusterLevelTag"/>.</summary>
+    public const string PrimaryTag = "cf_primary";
+
     /// <summary>The tag that holds <see cref="LevelCap"/>.</summary>
     public const string LevelCapTag = "cf_max_state";
 

@@ -16,8 +16,8 @@ internal interface IServerFailover
 
 /// <summary>
 /// Cancels one attempt of an RPC when it is overdue, its server is silent, and another server can replace it. The sender must then resend
-/// the RPC whatever its hold timeout, so silence alone never causes an error. Only for RPCs that are safe to repeat and do not block. An
-/// RPC that ends in time allocates nothing here.
+/// the RPC whatever its hold timeout, so silence alone never causes an error. Only for RPCs that are safe to repeat. An RPC that
+/// ends in time allocates nothing here.
 /// </summary>
 internal sealed class OverdueWatch : TimerEntry, IThreadPoolWorkItem
 {
@@ -40,13 +40,15 @@ internal sealed class OverdueWatch : TimerEntry, IThreadPoolWorkItem
 
     private CancellationTokenSource Source { get; } = new();
 
+    /// <param name="wait">The time for which the RPC may block before its reply is due.</param>
     public static OverdueWatch Start(
-        TimerWheel timers, IServerFailover sender, RpcServerAddress server, Action? onStranded, CancellationToken cancellation)
+        TimerWheel timers, IServerFailover sender, RpcServerAddress server, Action? onStranded, TimeSpan wait,
+        CancellationToken cancellation)
     {
         OverdueWatch watch = s_pool.Get();
         (watch._attempt, watch._isFinished) = ((timers, sender, server, onStranded), false);
         watch._caller = cancellation.UnsafeRegister(static source => ((CancellationTokenSource)source!).Cancel(), watch.Source);
-        timers.Schedule(watch, Interval);
+        timers.Schedule(watch, wait + Interval);
         return watch;
     }
 

@@ -9,6 +9,9 @@ namespace Consul.Fast.Daemon.Rpc;
 /// </summary>
 public abstract class QueryRequest : IDatacenterRequest
 {
+    /// <summary>A server extends a wait by up to the wait time divided by this value, so that queries do not return in lockstep.</summary>
+    internal const int JitterFraction = 16;
+
     /// <summary>The target datacenter; empty for the local one.</summary>
     public virtual string Datacenter { get; set; } = "";
 
@@ -106,6 +109,9 @@ public abstract class QueryRequest : IDatacenterRequest
     public bool IsTooStale(TimeSpan age) => LimitsStaleness() && age > MaxStale;
 
     public bool LimitsStaleness() => AllowStale && MaxStale > TimeSpan.Zero;
+
+    /// <summary>Returns <see cref="MaxQueryTime"/> with the largest jitter.</summary>
+    public TimeSpan LongestWait() => MaxQueryTime + (MaxQueryTime / JitterFraction);
 
     /// <summary>Turns a stale read into a read from the leader.</summary>
     public void RequireLeader() => (AllowStale, MaxStale) = (false, default);

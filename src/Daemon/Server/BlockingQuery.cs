@@ -13,11 +13,6 @@ namespace Consul.Fast.Daemon.Server;
 /// </summary>
 internal sealed class BlockingQuery(IServerContext server, LeaderGate gate)
 {
-    /// <summary>
-    /// The wait time is extended by random jitter of up to the wait time divided by this value, so that queries do not return in lockstep.
-    /// </summary>
-    private const int JitterFraction = 16;
-
     [ThreadStatic]
     private static WatchSet? _watches;
 
@@ -48,7 +43,7 @@ internal sealed class BlockingQuery(IServerContext server, LeaderGate gate)
     /// <summary>An <c>isShort</c> callback for reads of a single row, or of one node's rows.</summary>
     public static bool AlwaysShort<TArgument>(ClusterState state, TArgument argument) => true;
 
-    public static TimeSpan AddJitter(TimeSpan wait) => wait + (wait / JitterFraction * Random.Shared.NextDouble());
+    public static TimeSpan AddJitter(TimeSpan wait) => wait + (wait / QueryRequest.JitterFraction * Random.Shared.NextDouble());
 
     private async ValueTask<RpcResult<T>> RunSlowAsync<TArgument, T>(
         QueryRequest request,

@@ -1,5 +1,6 @@
 using System.Net;
 using Consul.Fast.Daemon.Client;
+using Consul.Fast.Daemon.Rpc;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Client;

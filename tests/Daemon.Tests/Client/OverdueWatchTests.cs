@@ -15,7 +15,7 @@ public sealed class OverdueWatchTests
     public async Task Attempt_is_canceled_once_its_sender_has_a_replacement()
     {
         using var timers = new TimerWheel(_time);
-        OverdueWatch watch = OverdueWatch.Start(timers, _sender, s_server, onStranded: null, CancellationToken.None);
+        OverdueWatch watch = OverdueWatch.Start(timers, _sender, s_server, onStranded: null, TimeSpan.Zero, CancellationToken.None);
         await _time.AdvanceUntil(OverdueWatch.Interval, () => watch.Token.IsCancellationRequested);
         Assert.Equal((true, 3), (watch.Finish(RpcOutcome.Canceled, CancellationToken.None), _sender.Polls));
     }
@@ -26,7 +26,7 @@ public sealed class OverdueWatchTests
         using var timers = new TimerWheel(_time);
         using var caller = new CancellationTokenSource();
         Allocations.AssertNone(
-            () => OverdueWatch.Start(timers, _sender, s_server, onStranded: null, caller.Token).Finish(RpcOutcome.Success, caller.Token));
+            () => OverdueWatch.Start(timers, _sender, s_server, onStranded: null, TimeSpan.Zero, caller.Token).Finish(RpcOutcome.Success, caller.Token));
         Assert.Equal(0, timers.Scheduled);
     }
 

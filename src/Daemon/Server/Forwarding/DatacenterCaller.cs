@@ -25,6 +25,8 @@ internal sealed class DatacenterCaller(
 
     public Func<string, bool> IsLocalToken => isLocalToken;
 
+    private ForwardedQueryWatch Queries => field ??= new ForwardedQueryWatch(pool, this);
+
     /// <param name="datacenter">The target datacenter, which must not be the local datacenter.</param>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<RpcResult<TReply>> CallAsync<TRequest, TReply>(
@@ -44,11 +46,14 @@ internal sealed class DatacenterCaller(
             long sentAt = time.GetTimestamp();
             Action? onStranded = (request as PreparedQueryExecuteRemoteRequest)?.OnSilence;
             OverdueWatch? watch = moves < OverdueWatch.MovesMax && method.IsPromptRead(request)
-                ? OverdueWatch.Start(pool.Timers, this, server, onStranded, cancellation) : null;
-            RpcResponse<RpcResult<TReply>> response = await pool.CallAsync(server, method.Call, request, watch?.Token ?? cancellation);
-            if (watch?.Finish(response.Outcome, cancellation) == true)
+                ? OverdueWatch.Start(pool.Timers, this, server, onStranded, TimeSpan.Zero, cancellation) : null;
+            using BlockingReads.Attempt? blocking = Queries.Register(server, method, request);
+            RpcResponse<RpcResult<TReply>> response =
+                await pool.CallAsync(server, method.Call, request, blocking?.Token ?? watch?.Token ?? cancellation);
+            if (watch?.Finish(response.Outcome, cancellation) ?? blocking?.WasCanceledByMove(response.Outcome) ?? false)
             {
                 moves++;
+                request = HoldTimer.WithRemainingWait(request, time.GetElapsedTime(sentAt));
                 continue;
             }
 

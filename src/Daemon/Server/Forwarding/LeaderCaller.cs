@@ -17,6 +17,8 @@ internal sealed class LeaderCaller(LeaderRoute route, RpcPool pool, TimeSpan hol
 {
     public LeaderRoute Route => route;
 
+    private ForwardedQueryWatch Queries => field ??= new ForwardedQueryWatch(pool, this);
+
     /// <summary>Handles an RPC locally or forwards it to the leader.</summary>
     /// <param name="handler">The local handler.</param>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
@@ -46,12 +48,16 @@ internal sealed class LeaderCaller(LeaderRoute route, RpcPool pool, TimeSpan hol
             {
                 long sentAt = time.GetTimestamp();
                 bool mayMove = moves < OverdueWatch.MovesMax && (retry.HasId ? route.RetainsWriteResults : method.IsPromptRead(request));
-                OverdueWatch? watch = mayMove ? OverdueWatch.Start(pool.Timers, this, leader, onStranded: null, cancellation) : null;
-                RpcResponse<RpcResult<TReply>> response = await pool.CallAsync(leader, method.Call, request, watch?.Token ?? cancellation);
-                if (watch?.Finish(response.Outcome, cancellation) == true)
+                OverdueWatch? watch = mayMove
+                    ? OverdueWatch.Start(pool.Timers, this, leader, onStranded: null, TimeSpan.Zero, cancellation) : null;
+                using BlockingReads.Attempt? blocking = Queries.Register(leader, method, request);
+                RpcResponse<RpcResult<TReply>> response =
+                    await pool.CallAsync(leader, method.Call, request, blocking?.Token ?? watch?.Token ?? cancellation);
+                if (watch?.Finish(response.Outcome, cancellation) ?? blocking?.WasCanceledByMove(response.Outcome) ?? false)
                 {
                     moves++;
                     retry.NoteAbandoned();
+                    request = held.Resume(request, sentAt);
                     continue;
                 }
 

@@ -1,4 +1,4 @@
-namespace Consul.Fast.Daemon.Client;
+namespace Consul.Fast.Daemon.Rpc;
 
 /// <summary>Tracks the server on which each blocking query waits, so that the queries can leave a server together. Thread safe.</summary>
 internal sealed class BlockingReads
@@ -25,7 +25,7 @@ internal sealed class BlockingReads
         return new Attempt(this, group, CancellationTokenSource.CreateLinkedTokenSource(cancellation, group.Moved.Token));
     }
 
-    /// <summary>Cancels the attempts that wait on a server. Their callers retry on the preferred server.</summary>
+    /// <summary>Cancels the attempts that wait on a server. Their callers retry on another server.</summary>
     public Task MoveAsync(RpcServerAddress server)
     {
         Group? group;
@@ -47,6 +47,9 @@ internal sealed class BlockingReads
         public CancellationToken Token => source.Token;
 
         public bool WasMoved => group.Moved.IsCancellationRequested;
+
+        /// <summary>Returns whether the attempt has no reply because it was moved, so that it must be resent.</summary>
+        public bool WasCanceledByMove(RpcOutcome outcome) => outcome == RpcOutcome.Canceled && WasMoved;
 
         public void Dispose()
         {
