@@ -6,6 +6,7 @@ namespace Consul.Fast.Cluster.Tests;
 public sealed class SilentServerTests
 {
     private const string Fast = "-hcl=performance { raft_multiplier = 1 } autopilot { min_quorum = 3 }";
+    private const string Acls = """-hcl=acl { enabled = true default_policy = "deny" tokens { master = "root" default = "root" } }""";
 
     [Fact]
     public Task Write_follows_the_election_and_is_not_applied_again_by_the_paused_leader() => RunAsync(async (cluster, leader, server, client) =>
@@ -56,6 +57,164 @@ public sealed class SilentServerTests
             $"{(await leader.Api.Put("/v1/session/create", """{"Node":"n","Checks":[],"LockDelay":"3s"}""")).Expect(200).Json.GetProperty("ID")}";
     });
 
+    [Theory]
+    [InlineData("")]
+    [InlineData("key")]
+    public Task Denied_retry_stops_the_late_original(string key) => RunAsync(
+        async (cluster, leader, server, client) =>
+        {
+            AgentResponse token = (await leader.Api.Put("/v1/acl/token", "{}")).Expect(200);
+            string asUser = $"token={token.Json.GetProperty("SecretID")}";
+            cluster.Network.CutLink(client, server);
+            Task<AgentResponse> transaction = PutWithKeyAsync(client, $"/v1/txn?{asUser}", """[{"KV":{"Verb":"set","Key":"c"}}]""", key + key);
+            (await PutWithKeyAsync(client, $"/v1/kv/b?{asUser}", "1", key)).Expect(403);
+            Assert.Contains("Permission denied", (await transaction).Text, StringComparison.Ordinal);
+            (await leader.Api.Put($"/v1/acl/token/{token.Json.GetProperty("AccessorID")}", """{"Policies":[{"Name":"global-management"}]}""")).Expect(200);
+            await ReleaseOriginalsAsync(cluster);
+            (await leader.Api.Get("/v1/kv/b")).Expect(404);
+            (await leader.Api.Get("/v1/kv/c")).Expect(404);
+            Assert.Equal("true", (await PutWithKeyAsync(client, $"/v1/kv/b?{asUser}", "1", key)).Text);
+        },
+        flags: Acls);
+
+    [Fact]
+    public Task Invalid_retry_stops_the_late_original() => RunAsync(
+        async (cluster, leader, server, client) =>
+        {
+            const string Role = """{"Name":"role","Policies":[{"Name":"later"}]}""";
+            cluster.Network.CutLink(client, server);
+            Assert.Contains("later", (await client.Api.Put("/v1/acl/role", Role)).Expect(500).Text, StringComparison.Ordinal);
+            (await leader.Api.Put("/v1/acl/policy", """{"Name":"later"}""")).Expect(200);
+            await ReleaseOriginalsAsync(cluster);
+            Assert.Equal(0, (await leader.Api.Get("/v1/acl/roles")).Json.GetArrayLength());
+            (await client.Api.Put("/v1/acl/role", Role)).Expect(200);
+        },
+        flags: Acls);
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("key")]
+    public Task Late_original_does_not_change_a_restored_state(string key) => RunAsync(async (cluster, leader, server, client) =>
+    {
+        byte[] snapshot = (await leader.Api.Get("/v1/snapshot")).Expect(200).Body;
+        cluster.Network.CutLink(client, server);
+        (await PutWithKeyAsync(client, "/v1/kv/a", "first", key)).Expect(200);
+        (await leader.Api.Put("/v1/snapshot", snapshot)).Expect(200);
+        await ReleaseOriginalsAsync(cluster);
+        Assert.Equal("unchanged", (await leader.Api.Get("/v1/kv/a?raw")).Text);
+        (await PutWithKeyAsync(client, "/v1/kv/a", "first", key)).Expect(200);
+        await cluster.UntilAppliedAsync("a", "first");
+    });
+
+    [Fact]
+    public Task Writes_that_the_primary_datacenter_owns_leave_its_paused_follower() => RunAsync(
+        async (cluster, leader, server, client) =>
+        {
+            server.Pause();
+            Task<AgentResponse>[] writes =
+            [
+                client.Api.Put("/v1/acl/token", """{"Description":"once"}"""),
+                client.Api.Put("/v1/acl/policy", """{"Name":"policy"}"""),
+                client.Api.Put("/v1/config", """{"Kind":"service-defaults","Name":"web"}"""),
+                client.Api.Put("/v1/connect/intentions/exact?source=web&destination=db", """{"Action":"allow"}"""),
+            ];
+            double[] took = await Task.WhenAll(writes.Select(write => ExpectWithinAsync(cluster, 2, write)));
+            Assert.True(took.Min() > 0.5, "the writes did not use the paused server");
+            (await leader.Api.Delete("/v1/config/service-defaults/web")).Expect(200);
+            server.Resume();
+            await cluster.Delay(TimeSpan.FromSeconds(25));
+            Assert.Equal(2, (await leader.Api.Get("/v1/acl/tokens")).Text.Split("\"once\"").Length);
+            (await leader.Api.Get("/v1/config/service-defaults/web")).Expect(404);
+        },
+        flags: [Acls, "-hcl=connect { enabled = true }"]);
+
+    [Fact]
+    public Task Forwarded_blocking_query_follows_the_election() => RunAsync(async (cluster, leader, server, client) =>
+    {
+        string index = (await client.Api.Get("/v1/kv/a")).Headers["X-Consul-Index"];
+        Task<AgentResponse> query = client.Api.Get($"/v1/kv/a?raw&consistent&index={index}");
+        await cluster.Delay(TimeSpan.FromSeconds(20));
+        leader.Pause();
+        await cluster.UntilAsync(async () => await cluster.FindLeaderAsync(server) != leader, "an election");
+        await cluster.PutAsync(server, "a", "changed");
+        await ExpectWithinAsync(cluster, 1, query);
+        Assert.Equal("changed", (await query).Text);
+        leader.Resume();
+    });
+
+    [Fact]
+    public Task Blocking_query_leaves_a_paused_server_when_its_wait_has_ended() => RunAsync(async (cluster, _, server, client) =>
+    {
+        string index = (await client.Api.Get("/v1/kv/a")).Headers["X-Consul-Index"];
+        server.Pause();
+        await ExpectWithinAsync(cluster, 2, client.Api.Get($"/v1/kv/a?index={index}&wait=100ms"));
+        server.Resume();
+    });
+
+    [Fact]
+    public Task Blocking_query_leaves_a_silent_server_of_another_datacenter() => VirtualCluster.RunAsync(seed: 0, async cluster =>
+    {
+        ClusterAgent[] local = await cluster.StartServersAsync(1, Fast);
+        ClusterAgent[] remote = await StartRemoteAsync(cluster, "dc2", 2, local);
+        foreach (ClusterAgent server in (ClusterAgent[])[.. remote, .. remote])
+        {
+            await cluster.PutAsync(server, "a", "before");
+            string index = (await local[0].Api.Get("/v1/kv/a?dc=dc2")).Headers["X-Consul-Index"];
+            Task<AgentResponse> query = local[0].Api.Get($"/v1/kv/a?raw&dc=dc2&index={index}");
+            await cluster.Delay(TimeSpan.FromSeconds(5));
+            cluster.Network.CutLink(local[0], server);
+            await cluster.PutAsync(server, "a", "after");
+            await ExpectWithinAsync(cluster, 2.5, query);
+            Assert.Equal("after", (await query).Text);
+            cluster.Network.Heal();
+            await cluster.Delay(TimeSpan.FromSeconds(3));
+        }
+    });
+
+    [Fact]
+    public Task Concurrent_reads_get_only_their_own_replies_while_servers_pause() => RunAsync(
+        async (cluster, leader, server, client) =>
+        {
+            const int Readers = 12;
+            string[] tokens = new string[Readers];
+            for (int i = 0; i < Readers; i++)
+            {
+                (await leader.Api.Put($"/v1/kv/own/{i}", $"{i}")).Expect(200);
+                (await leader.Api.Put("/v1/acl/policy", $$"""{"Name":"p{{i}}","Rules":"key \"own/{{i}}\" { policy = \"read\" }"}""")).Expect(200);
+                tokens[i] = $"{(await leader.Api.Put("/v1/acl/token", $$"""{"Policies":[{"Name":"p{{i}}"}]}""")).Json.GetProperty("SecretID")}";
+            }
+
+            cluster.Network.MaxDelay = TimeSpan.FromMilliseconds(20);
+            Task pauses = PauseInTurnAsync();
+            await Task.WhenAll([pauses, .. Enumerable.Range(0, Readers).Select(ReadAsync)]);
+
+            // Each pause outlasts a hedge, so the paused server's replies are late.
+            async Task PauseInTurnAsync()
+            {
+                for (int i = 0; i < 6; i++)
+                {
+                    ClusterAgent paused = cluster.RunningServers()[i % 3];
+                    paused.Pause();
+                    await cluster.Delay(TimeSpan.FromMilliseconds(400));
+                    paused.Resume();
+                    await cluster.Delay(TimeSpan.FromMilliseconds(400));
+                }
+            }
+
+            async Task ReadAsync(int reader)
+            {
+                while (!pauses.IsCompleted)
+                {
+                    using var leaving = new CancellationTokenSource(TimeSpan.FromMilliseconds(10), cluster.Time);
+                    Task abandoned = client.Http.GetAsync($"/v1/kv/own/{reader}?index=1000000&wait=1m&token={tokens[reader]}", leaving.Token);
+                    Assert.Equal($"{reader}", (await client.Api.Get($"/v1/kv/own/{reader}?raw&stale&token={tokens[reader]}")).Text);
+                    (await client.Api.Get($"/v1/kv/own/{(reader + 1) % Readers}?stale&token={tokens[reader]}")).Expect(403);
+                    await Assert.ThrowsAnyAsync<OperationCanceledException>(() => abandoned);
+                }
+            }
+        },
+        flags: Acls);
+
     [Fact]
     public Task Write_without_an_id_waits_for_its_server() => RunAsync(
         async (cluster, leader, server, client) =>
@@ -92,22 +251,13 @@ public sealed class SilentServerTests
     {
         ClusterAgent[] servers = cluster.RunningServers();
         foreach (ClusterAgent server in servers) server.DiskDelay = TimeSpan.FromMilliseconds(400);
-        Assert.True(await ExpectWithinAsync(cluster, 5, PutWithKeyAsync("slow")) > 0.3);
+        Assert.True(await ExpectWithinAsync(cluster, 5, PutWithKeyAsync(client, "/v1/kv/a", "slow", key: "slow")) > 0.3);
         foreach (ClusterAgent server in servers) server.DiskDelay = TimeSpan.Zero;
         cluster.Network.Partition(client);
-        Task<AgentResponse> write = PutWithKeyAsync("silent");
+        Task<AgentResponse> write = PutWithKeyAsync(client, "/v1/kv/a", "silent", key: "silent");
         await cluster.Delay(TimeSpan.FromSeconds(3));
         cluster.Network.Heal();
         (await write).Expect(200);
-
-        async Task<AgentResponse> PutWithKeyAsync(string key)
-        {
-            using var content = new StringContent(key);
-            content.Headers.Add("Idempotency-Key", key);
-            AgentResponse response = await client.Api.Send(HttpMethod.Put, "/v1/kv/a", content);
-            Assert.False(response.Headers.ContainsKey("Idempotent-Replayed"));
-            return response;
-        }
     });
 
     [Fact]
@@ -179,6 +329,23 @@ public sealed class SilentServerTests
         return took;
     }
 
+    /// <summary>Delivers the requests that have waited on a cut link, and waits until they have run.</summary>
+    private static async Task ReleaseOriginalsAsync(VirtualCluster cluster)
+    {
+        cluster.Network.Heal();
+        await cluster.Delay(TimeSpan.FromSeconds(3));
+    }
+
+    /// <param name="key">The idempotency key; empty for none.</param>
+    private static async Task<AgentResponse> PutWithKeyAsync(ClusterAgent agent, string path, string body, string key)
+    {
+        using var content = new StringContent(body);
+        if (key.Length > 0) content.Headers.Add("Idempotency-Key", key);
+        AgentResponse response = await agent.Api.Send(HttpMethod.Put, path, content);
+        Assert.False(response.Headers.ContainsKey("Idempotent-Replayed"));
+        return response;
+    }
+
     private static async Task ExpectLaterWriteToLastAsync(VirtualCluster cluster, ClusterAgent client, Action releaseOriginal)
     {
         await ExpectWithinAsync(cluster, 0.1, client.Api.Put("/v1/kv/a", "later"));
@@ -188,14 +355,15 @@ public sealed class SilentServerTests
     }
 
     /// <summary>Runs a test on three servers, and passes it the leader, a follower, and a client agent that uses this follower.</summary>
-    private static Task RunAsync(Func<VirtualCluster, ClusterAgent, ClusterAgent, ClusterAgent, Task> test, bool hasIds = true) =>
+    private static Task RunAsync(
+        Func<VirtualCluster, ClusterAgent, ClusterAgent, ClusterAgent, Task> test, bool hasIds = true, params string[] flags) =>
         VirtualCluster.RunAsync(seed: 0, async cluster =>
         {
-            ClusterAgent[] servers = await cluster.StartServersAsync(3, Fast);
+            ClusterAgent[] servers = await cluster.StartServersAsync(3, [Fast, .. flags]);
             ClusterAgent leader = await cluster.AgreeOnLeaderAsync(3), follower = cluster.FindFollower(leader);
             if (hasIds) await cluster.UntilAsync(async () => (await leader.Api.Put("/v1/operator/raft/state-level?level=2")).Status == 200, "level 2");
             await cluster.Delay(TimeSpan.FromSeconds(3));
-            ClusterAgent client = await cluster.StartClientAsync(servers);
+            ClusterAgent client = await cluster.StartClientAsync(servers, flags);
             await cluster.Delay(TimeSpan.FromSeconds(3));
             // The server that wins a hedged read becomes the preferred one.
             foreach (ClusterAgent other in servers.Where(other => other != follower)) cluster.Network.CutLink(client, other);

@@ -20,9 +20,11 @@ internal sealed class SilenceVoter(bool isLeader, bool isPause) : Fault
         await round.RetryAsync(ApiRequest.Put(key, "first"));
         ApiResponse session = await round.RetryAsync(ApiRequest.CreateSession($"{round.Name}-renewed"));
         await round.DelayAsync(SettlingSeconds);
+        string waiting = $"{key}?index={uint.MaxValue}&wait=100ms";
         ApiRequest[] reads =
         [
             ApiRequest.Get(key), ApiRequest.Get($"{key}?consistent"), ApiRequest.Get($"{key}?stale"),
+            ApiRequest.Get(waiting), ApiRequest.Get($"{waiting}&consistent"),
             ApiRequest.Put($"session/renew/{session.Json.GetProperty("ID")}"),
         ];
         ClusterAgent victim = isLeader ? round.Leader : random.Pick([.. round.Deployment.Voters.Where(voter => voter != round.Leader)]);
@@ -44,11 +46,18 @@ internal sealed class SilenceVoter(bool isLeader, bool isPause) : Fault
             return Task.WhenAll(
                 from agent in round.Deployment.Agents
                 where agent != victim
-                from request in agent == round.Deployment.Secondary ? reads : [.. reads, ApiRequest.Put(key, agent.Name)]
+                from request in agent == round.Deployment.Secondary ? reads : [.. reads, .. CreateWrites(round, agent, key)]
                 from delay in (double[])[0, random.Between(0, 5)]
                 select ExpectAsync(round, agent, request, delay, election));
         }
     }
+
+    private static ApiRequest[] CreateWrites(Round round, ClusterAgent agent, string key) =>
+    [
+        ApiRequest.Put(key, agent.Name),
+        ApiRequest.PutJson("acl/token", new { Description = key }),
+        ApiRequest.PutJson("config", new { Kind = "service-defaults", Name = $"{round.Name}-bounded", ExternalSNI = agent.Name }),
+    ];
 
     private static async Task ExpectAsync(Round round, ClusterAgent agent, ApiRequest request, double delay, Task<TimeSpan> election)
     {
