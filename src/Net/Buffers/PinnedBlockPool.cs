@@ -31,13 +31,7 @@ public sealed class PinnedBlockPool(
 
     private const int DefaultRetained = 1024;
 
-    private readonly Lock _gate = new();
-    private readonly Stack<Block> _free = [];
-
-    /// <summary>The minimum free count since the last trim, which is the number of blocks that stayed idle.</summary>
-    private int _leastRetained;
-    private bool _isTrimming;
-    private ITimer? _timer;
+    private readonly FreeList<Block> _free = new(retainedMax, time, static block => block.Discard());
     private int _outstanding;
 
     /// <summary>The process-wide pool of 4 KiB blocks.</summary>
@@ -58,56 +52,22 @@ public sealed class PinnedBlockPool(
     {
         if (minBufferSize > blockSize)
             return minBufferSize <= LargeBlock && this != Large ? Large.Rent() : BufferPool.Shared.RentMemory(minBufferSize);
-        lock (_gate)
-        {
-            _outstanding++;
-            if (_free.TryPop(out Block? block))
-            {
-                _leastRetained = Math.Min(_leastRetained, _free.Count);
-                block.Rent();
-                return block;
-            }
-        }
-
-        return new Block(this, GC.AllocateUninitializedArray<byte>(blockSize, pinned: true));
+        Interlocked.Increment(ref _outstanding);
+        if (!_free.TryTake(out Block? block)) return new Block(this, GC.AllocateUninitializedArray<byte>(blockSize, pinned: true));
+        block.Rent();
+        return block;
     }
 
     protected override void Dispose(bool disposing)
     {
         // Blocks are managed memory, so the GC reclaims any that are still rented.
-        _timer?.Dispose();
+        _free.Dispose();
     }
 
     private void Return(Block block)
     {
-        lock (_gate)
-        {
-            _outstanding--;
-            _free.Push(block);
-            if (!_isTrimming) ScheduleTrim();
-        }
-    }
-
-    private void ScheduleTrim()
-    {
-        _isTrimming = _free.Count > retainedMax;
-        if (!_isTrimming) return;
-        _timer ??= (time ?? TimeProvider.System).CreateTimer(
-            static state => ((PinnedBlockPool)state!).Trim(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        _leastRetained = _free.Count;
-        _timer.Change(TrimInterval, Timeout.InfiniteTimeSpan);
-    }
-
-    private void Trim()
-    {
-        List<Block> unused = [];
-        lock (_gate)
-        {
-            while (unused.Count < _leastRetained - retainedMax) unused.Add(_free.Pop());
-            ScheduleTrim();
-        }
-
-        foreach (Block block in unused) block.Discard();
+        _free.Return(block);
+        Interlocked.Decrement(ref _outstanding);
     }
 
     private sealed class Block(PinnedBlockPool pool, byte[] array) : IMemoryOwner<byte>
