@@ -13,8 +13,10 @@ public abstract class QueryRequest : IDatacenterRequest
     internal const int JitterFraction = 16;
 
     /// <summary>The target datacenter; empty for the local one.</summary>
+    [Field(Recurs = true)]
     public virtual string Datacenter { get; set; } = "";
 
+    [Field(Recurs = true)]
     public string Token { get; set; } = "";
 
     /// <summary>Blocks until the result's index exceeds this value; 0 returns immediately.</summary>
@@ -42,7 +44,7 @@ public abstract class QueryRequest : IDatacenterRequest
     /// The version of the rows that the caller holds; empty unless this is a <see cref="ConditionalRead"/>. Consul and earlier releases
     /// ignore the field, and drop it when they forward the request.
     /// </summary>
-    [Field(OmitEmptyInMsgPack = true)]
+    [Field(OmitEmptyInMsgPack = true, Recurs = true)]
     public string HeldVersion { get; set; } = "";
 
     /// <summary>A filter expression; empty for none.</summary>

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
 using System.Text;
+using Consul.Fast.Net.Text;
 
 namespace Consul.Fast.Net.MsgPack;
 
@@ -150,6 +151,13 @@ public ref struct MsgPackReader(ReadOnlySpan<byte> input)
     {
         ReadOnlySpan<byte> raw = ReadRaw(allowBin: false, out _);
         return raw.IsEmpty ? string.Empty : Encoding.UTF8.GetString(raw);
+    }
+
+    /// <summary>Reads a string that recurs in many messages; see <see cref="RecentStrings"/>.</summary>
+    public string ReadRecurringString()
+    {
+        ReadOnlySpan<byte> raw = ReadRaw(allowBin: false, out _);
+        return raw.IsEmpty ? string.Empty : RecentStrings.Get(raw);
     }
 
     /// <summary>Reads a string, typically a map key, as a slice of the input. Nil yields an empty span.</summary>

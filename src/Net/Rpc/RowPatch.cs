@@ -22,7 +22,7 @@ public sealed record RowPatch(string Version, long Bytes, IReadOnlyList<int> Run
     {
         int count = reader.ReadArrayHeader() - FixedItems;
         if (count < 0 || count % 2 != 0) reader.Fail();
-        string version = reader.ReadString();
+        string version = reader.ReadRecurringString();
         long bytes = reader.ReadInt64();
         int[] runs = reader.Failed || count == 0 ? [] : new int[count];
         for (int i = 0; i < runs.Length; i++) runs[i] = reader.ReadInt32();

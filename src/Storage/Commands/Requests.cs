@@ -89,13 +89,16 @@ public sealed record DeregisterRequest : IIdentifiedWrite, IKeyWrite, ICommandRe
 [ConsulStruct]
 public sealed record KvsRequest : IIdentifiedWrite, IKeyWrite, ICommandRequest
 {
+    [Field(Recurs = true)]
     public string Datacenter { get; init; } = "";
 
     /// <summary>One of <see cref="KvsOp"/>.</summary>
+    [Field(Recurs = true)]
     public string Op { get; init; } = "";
 
     public required DirEntry DirEnt { get; init; }
 
+    [Field(Recurs = true)]
     public string Token { get; init; } = "";
 
     [Field("WriteID", Level = WriteId.Level, Feature = WriteId.FeatureName, NotInJson = true)]

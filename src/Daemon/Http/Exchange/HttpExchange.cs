@@ -5,6 +5,7 @@ using System.Text;
 using Consul.Fast.Daemon.Http.Direct;
 using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Net.Text;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -70,7 +71,7 @@ internal sealed partial class HttpExchange
 
     /// <summary>The decoded path after the route's prefix; empty for an exact route.</summary>
     public string Argument => _decoded is null
-        ? _target[ArgumentStart.._pathEnd]
+        ? RecentStrings.Get(_target.AsSpan(ArgumentStart.._pathEnd))
         : Encoding.UTF8.GetString(_decoded.AsSpan(_route!.Pattern.Length));
 
     /// <summary>The decoded path after the route's prefix, as raw bytes.</summary>

@@ -1,4 +1,5 @@
 using System.Text;
+using Consul.Fast.Net.Text;
 
 namespace Consul.Fast.Daemon.Http;
 
@@ -120,7 +121,7 @@ internal sealed class QueryParameters
     private string ValueAt(int index)
     {
         ref Pair pair = ref _pairs[index];
-        return pair.Value ??= pair.ValueStart >= pair.End ? "" : _text[pair.ValueStart..pair.End];
+        return pair.Value ??= pair.ValueStart >= pair.End ? "" : RecentStrings.Get(_text.AsSpan(pair.ValueStart..pair.End));
     }
 
     private bool AddPair(int start, int end)

@@ -5,7 +5,7 @@ using Consul.Fast.Net.MsgPack;
 namespace Consul.Fast.Daemon.Rpc;
 
 /// <summary>
-/// Decodes KV read requests, the most frequent RPC, into reused objects. The object is reset, but unchanged strings are reused and the key
+/// Decodes KV read requests, the most frequent RPC, into reused objects. The object is reset, but recurring strings are reused and the key
 /// points into the body, so repeated RPCs from one caller do not allocate.
 /// </summary>
 internal static class KeyRequestReader
@@ -14,7 +14,6 @@ internal static class KeyRequestReader
     /// <returns>False for a malformed body.</returns>
     public static bool TryReadInto(ReadOnlyMemory<byte> body, KeyRequest target)
     {
-        (string datacenter, string token, string filter) = (target.Datacenter, target.Token, target.Filter);
         target.Reset();
         var reader = new MsgPackReader(body.Span);
         int count = reader.ReadMapHeader();
@@ -22,9 +21,9 @@ internal static class KeyRequestReader
         {
             ReadOnlySpan<byte> key = reader.ReadKey();
             if (key.SequenceEqual("Key"u8)) target.Key = ReadInPlace(ref reader, body);
-            else if (key.SequenceEqual("Datacenter"u8)) target.Datacenter = ReadText(ref reader, datacenter);
-            else if (key.SequenceEqual("Token"u8)) target.Token = ReadText(ref reader, token);
-            else if (key.SequenceEqual("Filter"u8)) target.Filter = ReadText(ref reader, filter);
+            else if (key.SequenceEqual("Datacenter"u8)) target.Datacenter = reader.ReadRecurringString();
+            else if (key.SequenceEqual("Token"u8)) target.Token = reader.ReadRecurringString();
+            else if (key.SequenceEqual("Filter"u8)) target.Filter = reader.ReadRecurringString();
             else if (!TryReadOption(ref reader, key, target)) reader.Skip();
         }
 
@@ -37,7 +36,7 @@ internal static class KeyRequestReader
     {
         if (key.SequenceEqual("AllowNotModifiedResponse"u8)) target.AllowNotModified = reader.ReadBool();
         else if (key.SequenceEqual("AllowStale"u8)) target.AllowStale = reader.ReadBool();
-        else if (key.SequenceEqual("HeldVersion"u8)) target.HeldVersion = reader.ReadString();
+        else if (key.SequenceEqual("HeldVersion"u8)) target.HeldVersion = reader.ReadRecurringString();
         else if (key.SequenceEqual("MaxAge"u8)) target.MaxAge = GoDuration.ToTimeSpan(reader.ReadInt64());
         else if (key.SequenceEqual("MaxQueryTime"u8)) target.MaxQueryTime = GoDuration.ToTimeSpan(reader.ReadInt64());
         else if (key.SequenceEqual("MaxStaleDuration"u8)) target.MaxStale = GoDuration.ToTimeSpan(reader.ReadInt64());
@@ -48,14 +47,6 @@ internal static class KeyRequestReader
         else if (key.SequenceEqual("UseCache"u8)) target.UseCache = reader.ReadBool();
         else return false;
         return true;
-    }
-
-    /// <summary>Decodes a string, reusing <paramref name="known"/> if it is equal.</summary>
-    private static string ReadText(ref MsgPackReader reader, string known)
-    {
-        ReadOnlySpan<byte> raw = reader.ReadKey();
-        if (raw.IsEmpty) return "";
-        return System.Text.Ascii.Equals(raw, known) ? known : System.Text.Encoding.UTF8.GetString(raw);
     }
 
     private static ReadOnlyMemory<byte> ReadInPlace(ref MsgPackReader reader, ReadOnlyMemory<byte> body)

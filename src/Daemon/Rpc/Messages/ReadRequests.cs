@@ -75,6 +75,7 @@ public sealed class ServiceSpecificRequest : QueryRequest
 
     public override QuerySource Source { get => base.Source; set => base.Source = value; }
 
+    [Field(Recurs = true)]
     public string ServiceName { get; set; } = "";
 
     /// <summary>Used only if <see cref="TagFilter"/> is set.</summary>
@@ -137,7 +138,7 @@ public sealed class ChecksInStateRequest : QueryRequest
 [ConsulStruct]
 public sealed class SessionSpecificRequest : QueryRequest
 {
-    [Field("SessionID")]
+    [Field("SessionID", Recurs = true)]
     public string SessionId { get; set; } = "";
 
     /// <summary>The field in which older callers send the session ID. Never populated in outgoing requests.</summary>

@@ -20,6 +20,7 @@ internal enum FieldFlags
     NameInFiles = 4096,
     Describes = 8192,
     LowercaseInNewerJson = 16384,
+    Recurs = 32768,
 }
 
 /// <param name="GoType">The Go type name used in error messages, for named types.</param>

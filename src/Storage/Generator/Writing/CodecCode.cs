@@ -45,7 +45,8 @@ internal static class CodecCode
         code.Open($"switch (_keys.Find({(other.Length > 0 ? "_key" : "reader.ReadKey()")}))");
         for (int i = 0; i < sorted.Length; i++)
         {
-            code.Line($"case {i}:").Line($"    {sorted[i].Local} = {ValueCode.Read(sorted[i].Type, "reader")};").Line("    break;");
+            string read = ValueCode.Read(sorted[i].Type, "reader", sorted[i].Options.Has(FieldFlags.Recurs));
+            code.Line($"case {i}:").Line($"    {sorted[i].Local} = {read};").Line("    break;");
         }
 
         code.Line("default:");

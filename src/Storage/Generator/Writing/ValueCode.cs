@@ -36,11 +36,11 @@ internal static class ValueCode
     }
 
     /// <summary>Returns an expression that reads a value.</summary>
-    public static string Read(TypeModel type, string reader)
+    public static string Read(TypeModel type, string reader, bool recurs = false)
     {
         string read = type.Shape switch
         {
-            Shape.Text => $"{reader}.ReadString()",
+            Shape.Text => recurs ? $"{reader}.ReadRecurringString()" : $"{reader}.ReadString()",
             Shape.Flag => $"{reader}.ReadBool()",
             Shape.Byte => $"{reader}.ReadByte()",
             Shape.Int32 => $"{reader}.ReadInt32()",

@@ -17,6 +17,9 @@ public sealed class FieldAttribute(string? name = null) : Attribute
     /// <summary>Omits the field from msgpack when it is empty, zero or false.</summary>
     public bool OmitEmptyInMsgPack { get; set; }
 
+    /// <summary>The string has the same value in many messages, so decoding msgpack reuses a recent string object.</summary>
+    public bool Recurs { get; set; }
+
     /// <summary>Omits the field from JSON when it is empty, zero or false.</summary>
     public bool OmitEmpty { get; set; }
 

@@ -4,21 +4,24 @@ namespace Consul.Fast.Storage.Records;
 [ConsulStruct]
 public sealed record Session
 {
-    [Field("ID")]
+    [Field("ID", Recurs = true)]
     public string Id { get; init; } = "";
 
+    [Field(Recurs = true)]
     public string Name { get; init; } = "";
 
+    [Field(Recurs = true)]
     public string Node { get; init; } = "";
 
     [Field("LockDelay")]
     public long LockDelayNs { get; init; }
 
     /// <summary><c>release</c> or <c>delete</c>: what happens to the session's locks when it is invalidated.</summary>
+    [Field(Recurs = true)]
     public string Behavior { get; init; } = "";
 
     /// <summary>A duration string; empty for no TTL.</summary>
-    [Field("TTL")]
+    [Field("TTL", Recurs = true)]
     public string Ttl { get; init; } = "";
 
     public IReadOnlyList<string>? NodeChecks { get; init; }
