@@ -63,13 +63,14 @@ internal sealed class DnsGrpcService(PendingQueries queries)
     private async Task<ReadOnlyMemory<byte>> FinishAsync(PendingQuery pending, byte[] message, CancellationToken aborted)
     {
         ReadOnlyMemory<byte> response = default;
-        await using CancellationTokenRegistration registration = aborted.Register(pending.Stop.Cancel);
-        await queries.FinishAsync(pending, message.AsSpan(), finished =>
-        {
-            response = finished;
-            return default;
-        });
+        await queries.FinishAsync(pending, message, Keep, aborted);
         return response;
+
+        ValueTask Keep(DnsRequest request, ReadOnlyMemory<byte> finished)
+        {
+            response = finished.ToArray();
+            return default;
+        }
     }
 
     /// <param name="Protocol">How the pod has sent the message, which determines the size limit of the response.</param>

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.Diagnostics;
 using System.Net;
+using System.Runtime.CompilerServices;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Dns.Answers;
 using Consul.Fast.Daemon.Dns.Outages;
@@ -11,6 +12,7 @@ using Consul.Fast.Daemon.Telemetry;
 using Consul.Fast.Net.Buffers;
 using Consul.Fast.Net.Datagrams;
 using Consul.Fast.Net.Metrics;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Net.Timers;
 using Microsoft.Extensions.Logging;
 
@@ -91,19 +93,20 @@ internal sealed class Responder
         question = question[..WriteKey(query, question)];
         ulong version = _version(settings.Config.AllowStale);
         long now = _time.GetTickCount();
-        EncodedResponse? response = null;
-        object? rows = null;
         // The cached responses belong to the agent's DNS token.
-        bool isKnown = request.Token is "" && _store.TryFind(question, version, settings, now, out response, out rows) && version != 0;
-        if (!isKnown)
+        DnsResponseCache.Entry? known = request.Token is "" ? _store.Find(question, settings) : null;
+        EncodedResponse? response = known?.Response;
+        if (version == 0 || known?.IsValid(version, now) != true)
         {
-            var pending = new PendingQuery(request, settings, start);
-            response = StartLookup(pending, question.ToArray(), query, version, response, rows);
+            PendingQuery pending = PendingQuery.Rent(request, settings, start);
+            response = StartLookup(pending, known?.Key ?? question.ToArray(), query, version, known);
             if (response is null)
             {
                 later = pending;
                 return 0;
             }
+
+            pending.Return();
         }
 
         int length = writer.Write(response!, query, GetOptions(query, settings, request.IsStream), target);
@@ -111,10 +114,11 @@ internal sealed class Responder
         return length;
     }
 
-    /// <summary>Waits for a pending lookup and builds the response. Holds no buffer while waiting.</summary>
+    /// <summary>Waits for a pending lookup and builds the response.</summary>
     /// <param name="message">The message that was passed to <c>TryRespond</c>.</param>
-    /// <returns>The response; empty if it cannot be sent.</returns>
-    public async ValueTask<byte[]> FinishAsync(PendingQuery pending, ReadOnlyMemory<byte> message, ReplyWriter writer)
+    /// <returns>The response, which is valid until the query is returned; empty if it cannot be sent.</returns>
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
+    public async ValueTask<ReadOnlyMemory<byte>> FinishAsync(PendingQuery pending, ReadOnlyMemory<byte> message, ReplyWriter writer)
     {
         EncodedResponse? response = await pending.Result;
         if (response is null)
@@ -126,48 +130,49 @@ internal sealed class Responder
         return Write(pending, response ?? QueryResolver.s_serverFailure, message.Span, writer);
     }
 
-    private byte[] Write(PendingQuery pending, EncodedResponse response, ReadOnlySpan<byte> message, ReplyWriter writer)
+    private ReadOnlyMemory<byte> Write(PendingQuery pending, EncodedResponse response, ReadOnlySpan<byte> message, ReplyWriter writer)
     {
         DnsQuery.TryRead(message, out DnsQuery query);
         using IMemoryOwner<byte> target = PinnedBlockPool.Large.Rent();
         int length = writer.Write(response, query, GetOptions(query, pending.Settings, pending.Request.IsStream), target.Memory.Span);
         Served(query, pending.Request, writer.Last, pending.Start);
-        return target.Memory.Span[..length].ToArray();
+        return pending.Copy(target.Memory.Span[..length]);
     }
 
     /// <summary>
     /// Starts a lookup. Returns the result if it completes synchronously; otherwise returns null and continues in the background.
     /// </summary>
-    /// <param name="old">The response cached for an earlier state, which was built from <c>rows</c>.</param>
-    private EncodedResponse? StartLookup(
-        PendingQuery pending, byte[] key, in DnsQuery query, ulong version, EncodedResponse? old, object? rows)
+    /// <param name="known">The entry that was cached for an earlier state, or null.</param>
+    private EncodedResponse? StartLookup(PendingQuery pending, byte[] key, in DnsQuery query, ulong version, DnsResponseCache.Entry? known)
     {
-        var lookup = new DnsLookup(pending.Settings, key[..query.NameLength], query.Type)
+        var lookup = new DnsLookup(pending.Settings, known?.Name ?? key[..query.NameLength], query.Type)
         {
             Client = GetClient(query, pending.Request),
             Token = pending.Request.Token,
             HasEdns = query.Edns.IsThere,
             Cancellation = pending.Stop.Token,
-            Known = old,
-            KnownRows = rows,
+            ParsedName = known?.ParsedName,
+            Known = known?.Response,
+            KnownRows = known?.Rows,
         };
         ValueTask<EncodedResponse?> finding = FindAsync(lookup, key, version);
         if (!finding.IsCompletedSuccessfully)
         {
-            pending.Result = finding.AsTask();
+            pending.Result = finding;
             return null;
         }
 
         return finding.Result;
     }
 
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     private async ValueTask<EncodedResponse?> FindAsync(DnsLookup lookup, byte[] key, ulong version)
     {
         long now = _time.GetTickCount();
         EncodedResponse? response = await _finder.FindAsync(lookup);
         if (lookup.UsesLastResult && response?.Code == ResponseCode.NoError) _fallback?.NoteServed();
         if (response is not null && lookup is { IsStorable: true, Token: "" } && (lookup.IsLocal || lookup.Rows is not null))
-            _store.Keep(key, lookup.IsLocal ? version : 0, lookup.Settings, now, response, lookup.Rows);
+            _store.Keep(key, lookup, response, lookup.IsLocal ? version : 0, now);
         return response;
     }
 

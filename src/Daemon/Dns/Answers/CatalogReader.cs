@@ -1,9 +1,11 @@
+using System.Runtime.CompilerServices;
 using Consul.Fast.Daemon.Cache;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Dns.Outages;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Net.Metrics;
+using Consul.Fast.Net.Tasks;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Dns.Answers;
@@ -20,6 +22,7 @@ internal sealed class CatalogReader(RpcServices services, AgentCache? cache, Fun
     public OutageFallback? Fallback { get; init; }
 
     /// <summary>Reads through the agent cache if it is enabled.</summary>
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     public async ValueTask<RpcResult<T>> ReadAsync<TRequest, T>(CacheType<TRequest, T> type, TRequest request, DnsLookup lookup)
         where TRequest : QueryRequest
     {
@@ -39,6 +42,7 @@ internal sealed class CatalogReader(RpcServices services, AgentCache? cache, Fun
     }
 
     /// <summary>Sends a prepared request, bypassing the agent cache and the fallback.</summary>
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     public async ValueTask<RpcResult<T>> QueryServersAsync<TRequest, T>(
         ServiceMethod<TRequest, T> method, TRequest request, DnsLookup lookup)
         where TRequest : QueryRequest

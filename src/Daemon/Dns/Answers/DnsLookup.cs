@@ -13,6 +13,9 @@ internal sealed record DnsLookup(DnsSettings Settings, byte[] Name, RecordType T
     /// <summary>The zone that contains the name, and in which the response names its targets. The primary zone for other names.</summary>
     public DnsZone Zone { get; } = Settings.FindZone(Name, out _) ?? Settings.Zone;
 
+    /// <summary>The parsed name; null until it is needed, and for names outside the local domains.</summary>
+    public QuestionName? ParsedName { get; set; }
+
     /// <summary>The client's address: the EDNS client subnet if present, otherwise the source address.</summary>
     public IPAddress Client { get; init; } = IPAddress.None;
 

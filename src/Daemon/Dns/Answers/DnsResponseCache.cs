@@ -25,58 +25,67 @@ internal sealed class DnsResponseCache(long limit = DnsResponseCache.DefaultLimi
     /// <summary>The approximate size of the cached responses in bytes.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
 
-    /// <summary>
-    /// Returns whether the cached response is valid for the given state. An outdated entry still yields its response and source rows.
-    /// </summary>
-    /// <param name="version">The current state version.</param>
-    /// <param name="now">The monotonic time, in milliseconds.</param>
-    public bool TryFind(
-        ReadOnlySpan<byte> question, ulong version, DnsSettings settings, long now, out EncodedResponse? response, out object? rows)
-    {
-        response = null;
-        rows = null;
-        if (!_entries.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(question, out Entry? entry)) return false;
-        if (!ReferenceEquals(entry.Settings, settings)) return false;
-        response = entry.Response;
-        rows = entry.Rows;
-        return Volatile.Read(ref entry.Version) == version && now - Volatile.Read(ref entry.CheckedAt) < FreshMs;
-    }
+    /// <summary>Returns the entry for a question, which may be outdated, or null.</summary>
+    public Entry? Find(ReadOnlySpan<byte> question, DnsSettings settings) =>
+        _entries.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(question, out Entry? entry)
+        && ReferenceEquals(entry.Settings, settings) ? entry : null;
 
-    /// <summary>Caches a response, or marks the cached response as valid for a newer state.</summary>
+    /// <summary>Caches a lookup's response, or marks the cached response as valid for a newer state.</summary>
     /// <param name="version">The state version for which the response is valid; 0 if every query must read the rows again.</param>
-    public void Keep(byte[] question, ulong version, DnsSettings settings, long now, EncodedResponse response, object? rows)
+    /// <param name="now">The monotonic time, in milliseconds.</param>
+    public void Keep(byte[] question, DnsLookup lookup, EncodedResponse response, ulong version, long now)
     {
-        bool isKnown = _entries.TryGetValue(question, out Entry? known);
-        if (isKnown && ReferenceEquals(known!.Response, response) && ReferenceEquals(known.Settings, settings)
-            && ReferenceEquals(known.Rows, rows))
+        if (Find(question, lookup.Settings) is { } known && ReferenceEquals(known.Response, response)
+            && ReferenceEquals(known.Rows, lookup.Rows))
         {
-            Volatile.Write(ref known.Version, version);
-            Volatile.Write(ref known.CheckedAt, now);
+            known.Validate(version, now);
             return;
         }
 
-        _entries[question] = new Entry(response, settings, rows) { Version = version, CheckedAt = now };
-        long added = Entry.Bytes + question.Length + response.Bytes;
+        var entry = new Entry(question, lookup, response);
+        entry.Validate(version, now);
+        _entries[question] = entry;
+        long added = Entry.Bytes + (Entry.BytesPerKeyByte * question.Length) + response.Bytes;
         if (Interlocked.Add(ref _bytes, added) <= limit) return;
         _entries.Clear();
         Interlocked.Exchange(ref _bytes, 0);
     }
 
-    private sealed class Entry(EncodedResponse response, DnsSettings settings, object? rows)
+    /// <summary>A response, with what the next lookup of its question can reuse.</summary>
+    internal sealed class Entry(byte[] key, DnsLookup lookup, EncodedResponse response)
     {
         /// <summary>The approximate overhead per entry in bytes.</summary>
-        public const int Bytes = 150;
+        public const int Bytes = 300;
+
+        /// <summary>An entry has its name in the key, as bytes and as text.</summary>
+        public const int BytesPerKeyByte = 4;
 
         /// <summary>Weak, because the rows are far larger than the response, and no read can return rows that nothing retains.</summary>
-        private readonly WeakReference<object>? _rows = rows is null ? null : new(rows);
+        private readonly WeakReference<object>? _rows = lookup.Rows is null ? null : new(lookup.Rows);
 
-        public ulong Version;
-        public long CheckedAt;
+        private ulong _version;
+        private long _checkedAt;
+
+        public byte[] Key => key;
+
+        public byte[] Name { get; } = lookup.Name;
+
+        public QuestionName? ParsedName { get; } = lookup.ParsedName;
+
+        public DnsSettings Settings { get; } = lookup.Settings;
 
         public EncodedResponse Response => response;
 
-        public DnsSettings Settings => settings;
-
         public object? Rows => _rows is not null && _rows.TryGetTarget(out object? target) ? target : null;
+
+        /// <summary>Returns whether the response is valid for a version of the state, without another read.</summary>
+        public bool IsValid(ulong version, long now) =>
+            Volatile.Read(ref _version) == version && now - Volatile.Read(ref _checkedAt) < FreshMs;
+
+        public void Validate(ulong version, long now)
+        {
+            Volatile.Write(ref _version, version);
+            Volatile.Write(ref _checkedAt, now);
+        }
     }
 }

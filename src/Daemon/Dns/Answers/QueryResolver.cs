@@ -1,4 +1,6 @@
+using System.Runtime.CompilerServices;
 using Consul.Fast.Daemon.Dns.Wire;
+using Consul.Fast.Net.Tasks;
 
 namespace Consul.Fast.Daemon.Dns.Answers;
 
@@ -26,6 +28,7 @@ internal sealed class QueryResolver(ZoneSearch zone)
         return settings.IsRecursive ? default : new(s_refused);
     }
 
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     private async ValueTask<EncodedResponse?> FindInZoneAsync(DnsLookup lookup, int labels)
     {
         switch (lookup.Type)

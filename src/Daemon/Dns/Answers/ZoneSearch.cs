@@ -1,4 +1,5 @@
 using System.Net;
+using System.Runtime.CompilerServices;
 using Consul.Fast.Daemon.Cache;
 using Consul.Fast.Daemon.Dns.Recursion;
 using Consul.Fast.Daemon.Dns.Wire;
@@ -6,6 +7,7 @@ using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging;
 
@@ -29,9 +31,10 @@ internal sealed class ZoneSearch : IAliases
     }
 
     /// <param name="labels">The length in bytes of the labels before the domain.</param>
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     public async ValueTask<ZoneResult> FindAsync(DnsLookup lookup, int labels)
     {
-        var name = QuestionName.Parse(lookup.Name.AsSpan(0, labels), lookup.Type);
+        QuestionName name = lookup.ParsedName ??= QuestionName.Parse(lookup.Name.AsSpan(0, labels), lookup.Type);
         ZoneResult finding = name.Kind switch
         {
             NameKind.Parent => await FindParentAsync(name, lookup),
@@ -178,6 +181,7 @@ internal sealed class ZoneSearch : IAliases
         return ZoneResult.Unknown;
     }
 
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     private async ValueTask<ZoneResult> FindNodeAsync(QuestionName name, DnsLookup lookup)
     {
         RecordType type = lookup.Type;
@@ -207,6 +211,7 @@ internal sealed class ZoneSearch : IAliases
         return ZoneResult.Empty with { Answers = new AnswerSection(answers), Others = new AnswerSection([others]) };
     }
 
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     private async ValueTask<ZoneResult> FindServiceAsync(QuestionName name, DnsLookup lookup)
     {
         var request = new ServiceSpecificRequest
@@ -246,6 +251,7 @@ internal sealed class ZoneSearch : IAliases
         return ZoneResult.Create(new AnswerSection([new AnswerPart(DnsRecords.Address(null, lookup.Settings.NodeTtl, address))]));
     }
 
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     private async ValueTask<ZoneResult> RunQueryAsync(QuestionName name, DnsLookup lookup)
     {
         DnsSettings settings = lookup.Settings;

@@ -25,6 +25,7 @@ internal sealed class DatagramListener : IAsyncDisposable
 
     private readonly IDatagramEndpoint _endpoint;
     private readonly PendingQueries _late;
+    private readonly ResponseSender _send;
     private readonly ILogger _logger;
     private readonly ReplyWriter _writer = new((ulong)Random.Shared.NextInt64());
     private readonly BackgroundTask _task;
@@ -41,6 +42,7 @@ internal sealed class DatagramListener : IAsyncDisposable
     {
         _endpoint = endpoint;
         _late = late;
+        _send = SendAsync;
         _logger = logger;
         _task = new BackgroundTask("DNS over UDP", TimeProvider.System, logger);
     }
@@ -132,7 +134,7 @@ internal sealed class DatagramListener : IAsyncDisposable
         Span<byte> message = questions.Payload(index);
         try
         {
-            var request = new DnsRequest(client, IsStream: false);
+            var request = new DnsRequest(client, IsStream: false) { Local = local };
             int length = _late.Responder.TryRespond(request, message, _writer, responses.NextSlot, out PendingQuery? later);
             if (length > 0)
             {
@@ -145,7 +147,7 @@ internal sealed class DatagramListener : IAsyncDisposable
                 if (length > 0) _endpoint.Send(client, _longResponse.AsSpan(0, length), local);
             }
 
-            if (later is not null) FinishLater(later, message, client, local);
+            if (later is not null) _late.FinishAsync(later, message, _send).Detach();
         }
         catch (Exception ex)
         {
@@ -154,17 +156,13 @@ internal sealed class DatagramListener : IAsyncDisposable
         }
     }
 
-    /// <summary>A separate method, because the closure is allocated on entry to the method that contains the lambda.</summary>
-    private void FinishLater(PendingQuery pending, ReadOnlySpan<byte> message, PeerAddress client, PeerAddress local) =>
-        _ = _late.FinishAsync(pending, message, response => SendAsync(client, local, response));
-
     /// <summary>Returns whether a query allows a response larger than a batch slot, which may be why none was written.</summary>
     private static bool AcceptsLongResponses(ReadOnlySpan<byte> message) =>
         DnsQuery.TryRead(message, out DnsQuery query) == QueryStatus.Valid && query.Edns.PayloadSize > ResponseBytesMax;
 
-    private ValueTask SendAsync(PeerAddress client, PeerAddress local, ReadOnlyMemory<byte> response)
+    private ValueTask SendAsync(DnsRequest request, ReadOnlyMemory<byte> response)
     {
-        _endpoint.Send(client, response.Span, local);
+        _endpoint.Send(request.Client, response.Span, request.Local);
         return default;
     }
 }

@@ -17,10 +17,8 @@ internal sealed class PendingQueryList(int max)
         }
     }
 
-    /// <summary>Adds a pending query. Pass the result to <see cref="Leave"/>.</summary>
-    public LinkedListNode<PendingQuery> Enter(PendingQuery pending)
+    public void Enter(PendingQuery pending)
     {
-        LinkedListNode<PendingQuery> node;
         PendingQuery? oldest = null;
         lock (_gate)
         {
@@ -30,18 +28,20 @@ internal sealed class PendingQueryList(int max)
                 _searches.RemoveFirst();
             }
 
-            node = _searches.AddLast(pending);
+            _searches.AddLast(pending.Node);
         }
 
         oldest?.Stop.Cancel();
-        return node;
     }
 
-    public void Leave(LinkedListNode<PendingQuery> node)
+    /// <summary>Removes a query. Returns false if the list has removed it, and may still be canceling it.</summary>
+    public bool Leave(PendingQuery pending)
     {
         lock (_gate)
         {
-            if (node.List is not null) _searches.Remove(node);
+            if (pending.Node.List is null) return false;
+            _searches.Remove(pending.Node);
+            return true;
         }
     }
 

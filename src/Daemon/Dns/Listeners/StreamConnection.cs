@@ -143,7 +143,7 @@ internal sealed class StreamConnection : TimerEntry, IAsyncDisposable
         }
     }
 
-    private async ValueTask SendOneAsync(ReadOnlyMemory<byte> response)
+    private async ValueTask SendOneAsync(DnsRequest request, ReadOnlyMemory<byte> response)
     {
         byte[] framed = new byte[LengthBytes + response.Length];
         BinaryPrimitives.WriteUInt16BigEndian(framed, (ushort)response.Length);

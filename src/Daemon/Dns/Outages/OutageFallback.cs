@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using Consul.Fast.Daemon.Agent.Local;
 using Consul.Fast.Daemon.Cache;
 using Consul.Fast.Daemon.Cache.Core;
@@ -9,6 +10,7 @@ using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Telemetry;
 using Consul.Fast.Net.Metrics;
+using Consul.Fast.Net.Tasks;
 
 namespace Consul.Fast.Daemon.Dns.Outages;
 
@@ -62,6 +64,7 @@ internal sealed class OutageFallback(AgentConfig config, RpcServices services, L
         ]);
     }
 
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     private async ValueTask<RpcResult<T>> ReadOrFallBackAsync<TRequest, T>(
         CatalogReader reader, ServiceMethod<TRequest, T> method, TRequest request, DnsLookup lookup)
         where TRequest : QueryRequest
@@ -81,6 +84,7 @@ internal sealed class OutageFallback(AgentConfig config, RpcServices services, L
     }
 
     /// <summary>Waits until a read has a server's reply, or the servers turn out to be unavailable. Returns true for the latter.</summary>
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     private async ValueTask<bool> DetectOutageAsync<T>(Task<RpcResult<T>> reading, string token)
     {
         while (!reading.IsCompleted)

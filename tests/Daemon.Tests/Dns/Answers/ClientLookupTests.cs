@@ -135,6 +135,6 @@ public sealed class ClientLookupTests : IAsyncLifetime
     {
         byte[] question = DnsMessage.Query(name, "A"), target = new byte[1000];
         int length = _responder.TryRespond(default, question, _writer, target, out PendingQuery? later);
-        return DnsMessage.Parse(later is null ? target[..length] : await _responder.FinishAsync(later, question, _writer));
+        return DnsMessage.Parse(later is null ? target[..length] : (await _responder.FinishAsync(later, question, _writer)).ToArray());
     }
 }

@@ -63,7 +63,7 @@ internal sealed class DnsLab : IAsyncDisposable
     {
         byte[] target = new byte[65_536];
         int length = Responder.TryRespond(new DnsRequest(s_client, isStream), question, _writer, target, out PendingQuery? later);
-        return later is null ? target[..length] : await Responder.FinishAsync(later, question, _writer);
+        return later is null ? target[..length] : (await Responder.FinishAsync(later, question, _writer)).ToArray();
     }
 
     public ValueTask DisposeAsync() => Server.DisposeAsync();

@@ -132,6 +132,6 @@ public sealed class ResponseReuseTests : IMethodBinder
     {
         byte[] question = DnsMessage.Query(name, type, payload: payload), target = new byte[2000];
         int length = _responder.TryRespond(default, question, _writer, target, out PendingQuery? later);
-        return DnsMessage.Parse(later is null ? target[..length] : await _responder.FinishAsync(later, question, _writer));
+        return DnsMessage.Parse(later is null ? target[..length] : (await _responder.FinishAsync(later, question, _writer)).ToArray());
     }
 }

@@ -271,7 +271,7 @@ public sealed class ResponseRuleTests
             byte[] target = new byte[1000];
             var writer = new ReplyWriter(1);
             int length = responder.TryRespond(default, question, writer, target, out PendingQuery? later);
-            return DnsMessage.Parse(later is null ? target[..length] : await responder.FinishAsync(later, question, writer));
+            return DnsMessage.Parse(later is null ? target[..length] : (await responder.FinishAsync(later, question, writer)).ToArray());
         }
     }
 }

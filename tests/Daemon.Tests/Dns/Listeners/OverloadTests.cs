@@ -49,14 +49,14 @@ public sealed class OverloadTests
     public void The_longest_waiting_query_is_evicted()
     {
         var settings = new DnsSettings(new AgentConfig());
-        PendingQuery[] searches = [.. Enumerable.Range(0, 4).Select(_ => new PendingQuery(default, settings, 0))];
+        PendingQuery[] searches = [.. Enumerable.Range(0, 4).Select(_ => PendingQuery.Rent(default, settings, 0))];
         var waiting = new PendingQueryList(2);
-        LinkedListNode<PendingQuery> first = waiting.Enter(searches[0]);
-        LinkedListNode<PendingQuery> second = waiting.Enter(searches[1]);
+        waiting.Enter(searches[0]);
+        waiting.Enter(searches[1]);
         waiting.Enter(searches[2]);
         Assert.Equal([true, false, false, false], searches.Select(static pending => pending.Stop.IsCancellationRequested));
-        waiting.Leave(first);
-        waiting.Leave(second);
+        Assert.False(waiting.Leave(searches[0]));
+        Assert.True(waiting.Leave(searches[1]));
         waiting.Enter(searches[3]);
         Assert.Equal(2, waiting.Count);
         Assert.False(searches[2].Stop.IsCancellationRequested);

@@ -247,6 +247,6 @@ public sealed class OutageFallbackTests : IMethodBinder, IDisposable
         var writer = new ReplyWriter(1);
         byte[] question = DnsMessage.Query(name, type), target = new byte[1000];
         int length = _responder.TryRespond(default, question, writer, target, out PendingQuery? later);
-        return DnsMessage.Parse(later is null ? target[..length] : await _responder.FinishAsync(later, question, writer));
+        return DnsMessage.Parse(later is null ? target[..length] : (await _responder.FinishAsync(later, question, writer)).ToArray());
     }
 }
