@@ -3,6 +3,7 @@ using System.IO.Hashing;
 using System.Runtime.CompilerServices;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Net.MsgPack;
+using Consul.Fast.Net.Tasks;
 
 namespace Consul.Fast.Daemon.Client;
 
@@ -59,7 +60,7 @@ internal sealed class HeldResults(TimeProvider time, long limit = HeldResults.De
     }
 
     /// <summary>Makes a read conditional only if the previous result for its target was large.</summary>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     private async ValueTask<RpcResult<TReply>> CallIfLargeAsync<TRequest, TReply>(
         ServiceMethod<TRequest, TReply> method, TRequest request, Func<TRequest, ValueTask<RpcResult<TReply>>> send)
     {
@@ -87,7 +88,7 @@ internal sealed class HeldResults(TimeProvider time, long limit = HeldResults.De
         return query is null || query.TryBackOff() ? send(request) : OfferAsync(method.Conditional!, copy, key, query, send);
     }
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     private async ValueTask<RpcResult<TReply>> OfferAsync<TRequest, TReply>(
         ConditionalRead<TReply> form, QueryRequest request, QueryKey key, Query query, Func<TRequest, ValueTask<RpcResult<TReply>>> send)
     {

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Net.Timers;
 using Microsoft.Extensions.ObjectPool;
 
@@ -36,7 +37,7 @@ internal sealed class ReadHedger(RpcPool pool, ServerList servers, RpcLimiter li
         return CallAsync(new Attempt<TRequest, TReply>(method, request, server, order, Untried: order.Count - 1), cancellation);
     }
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     private async ValueTask<RpcResponse<RpcResult<TReply>>> CallAsync<TRequest, TReply>(
         Attempt<TRequest, TReply> attempt, CancellationToken cancellation)
     {

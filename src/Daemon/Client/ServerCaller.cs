@@ -1,4 +1,6 @@
+using System.Runtime.CompilerServices;
 using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Storage.Commands;
 
@@ -38,6 +40,7 @@ internal sealed class ServerCaller(
     public Action? LagSeen { get; init; }
 
     /// <summary>Sends an RPC. Failures are returned as results with Consul's error messages, never thrown.</summary>
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     public async ValueTask<RpcResult<TReply>> CallAsync<TRequest, TReply>(ServiceMethod<TRequest, TReply> method, TRequest request)
     {
         QueryRequest? read = method.AsRead(request);

@@ -1,7 +1,9 @@
 using System.Diagnostics;
+using System.Runtime.CompilerServices;
 using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Net;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Net.Transport;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Abstractions;
@@ -46,7 +48,10 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
         return exchange;
     }
 
-    public Task ProcessRequestAsync(HttpExchange context)
+    public Task ProcessRequestAsync(HttpExchange context) => RespondAsync(context).AsTask();
+
+    /// <summary>Like <see cref="ProcessRequestAsync"/>, but without allocating a task.</summary>
+    public ValueTask RespondAsync(HttpExchange context)
     {
         long start = context.Woken?.Start ?? Stopwatch.GetTimestamp();
         try
@@ -54,27 +59,28 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
             ValueTask handled = PayloadWork.IsLongTarget(context.RawTarget) ? HandleLongTargetAsync(context) : Handle(context);
             if (!handled.IsCompletedSuccessfully) return FinishAsync(context, handled, start);
             handled.GetAwaiter().GetResult();
-            if (WasParked(context, start)) return Task.CompletedTask;
+            if (WasParked(context, start)) return default;
             ValueTask completed = context.CompleteAsync();
             if (!completed.IsCompletedSuccessfully) return FinishAsync(context, completed, start);
             completed.GetAwaiter().GetResult();
             Report(context, start);
-            return Task.CompletedTask;
+            return default;
         }
         catch (OutOfMemoryException exception) when (!context.HasStarted)
         {
-            return RejectAsync(context, exception);
+            return new ValueTask(RejectAsync(context, exception));
         }
         catch (Exception exception) when (exception is not BadHttpRequestException)
         {
             Fail(context, exception);
-            return Task.CompletedTask;
+            return default;
         }
     }
 
     public void DisposeContext(HttpExchange context, Exception? exception) => context.End();
 
-    private async Task FinishAsync(HttpExchange exchange, ValueTask pending, long start)
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder))]
+    private async ValueTask FinishAsync(HttpExchange exchange, ValueTask pending, long start)
     {
         try
         {

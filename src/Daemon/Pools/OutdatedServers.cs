@@ -59,9 +59,11 @@ internal sealed class OutdatedServers
 
     /// <summary>Returns an error if a server of the datacenter would drop a field of the request that does not merely describe.</summary>
     /// <param name="safeLevel">A level that the receiving server is known to support.</param>
-    public string? Check<TRequest>(TRequest request, RpcEncoder<TRequest> encode, string datacenter, int safeLevel = 0)
+    public string? Check<TRequest>(TRequest request, RpcEncoder<TRequest> encode, string datacenter, int safeLevel = 0) =>
+        AllAccept(HighestSentLevel, datacenter) ? null : CheckContent(request, encode, datacenter, safeLevel);
+
+    private string? CheckContent<TRequest>(TRequest request, RpcEncoder<TRequest> encode, string datacenter, int safeLevel)
     {
-        if (AllAccept(HighestSentLevel, datacenter)) return null;
         var encoded = new LevelBuffer();
         encode(new(encoded), request);
         StateFeature feature = encoded.Required;

@@ -1,4 +1,6 @@
+using System.Runtime.CompilerServices;
 using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Commands;
 using Microsoft.Extensions.Logging;
 
@@ -47,6 +49,7 @@ internal sealed class GuardedMethod<TRequest, TReply>(
     /// Runs a write whose service checks permissions itself. The write cannot be rerun to explain a denial, so its permission checks are
     /// recorded as it runs.
     /// </summary>
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     private async ValueTask<RpcResult<TReply>> WriteAsync(TRequest request, ResolvedToken caller)
     {
         var denial = new Denial();
@@ -58,6 +61,7 @@ internal sealed class GuardedMethod<TRequest, TReply>(
     /// Delivers a blocking query's result only if the token's permissions did not change while the query waited. Otherwise the result
     /// is discarded, and the request runs again without blocking, under the current permissions.
     /// </summary>
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     private async ValueTask<RpcResult<TReply>> ReauthorizeAsync(
         TRequest request, ResolvedToken caller, ValueTask<RpcResult<TReply>> running)
     {

@@ -2,6 +2,7 @@ using System.Net;
 using System.Runtime.CompilerServices;
 using Consul.Fast.Daemon.Rpc.Overload;
 using Consul.Fast.Daemon.Rpc.Overload.Core;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Commands;
 
 namespace Consul.Fast.Daemon.Rpc;
@@ -173,7 +174,7 @@ internal class ServiceMethod<TRequest, TReply>(
         return held.Length == 0 && !mayBeLarge ? running : FinishAsync(running, mayBeLarge, held, sent);
     }
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     private async ValueTask<RpcResult<TReply>> FinishAsync(
         ValueTask<RpcResult<TReply>> running, bool mayBeLarge, string held, SentVersions sent)
     {

@@ -1,7 +1,9 @@
 using System.Diagnostics;
+using System.Runtime.CompilerServices;
 using Consul.Fast.Daemon.Filter;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Net.Metrics;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.State;
 using Consul.Fast.Storage.Watches;
 
@@ -45,6 +47,7 @@ internal sealed class BlockingQuery(IServerContext server, LeaderGate gate)
 
     public static TimeSpan AddJitter(TimeSpan wait) => wait + (wait / QueryRequest.JitterFraction * Random.Shared.NextDouble());
 
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     private async ValueTask<RpcResult<T>> RunSlowAsync<TArgument, T>(
         QueryRequest request,
         TArgument argument,

@@ -31,6 +31,7 @@ internal sealed class DirectSession
 
     /// <summary>The body of the connection's last response, if that is a stream.</summary>
     private IResponseStream? _stream;
+    private DirectWatch? _watch;
     private volatile bool _isIdle;
     private volatile bool _isStopping;
     private volatile bool _isAborted;
@@ -74,15 +75,14 @@ internal sealed class DirectSession
             if (kind == HeadKind.Plain && _input.Count >= Head.WholeLength)
             {
                 HttpExchange context = Begin(parked);
-                Task responded = _application.ProcessRequestAsync(context);
-                if (!responded.IsCompletedSuccessfully) await responded;
+                await _application.RespondAsync(context);
                 bool keepsAlive = KeepsAlive;
                 parked = End(context, parked);
                 if (parked is not null)
                 {
                     // Don't delay the responses to earlier requests while this one is parked.
                     await FlushAsync();
-                    parked = await new DirectWatch(this, parked);
+                    parked = await (_watch ??= new DirectWatch(this)).For(parked);
                     continue;
                 }
 

@@ -5,36 +5,47 @@ namespace Consul.Fast.Daemon.Http.Direct;
 
 /// <summary>
 /// An awaitable for a session whose request is parked. It yields the completed query to render, or null if a shared response
-/// has already been sent.
+/// has already been sent. A session reuses its watch, which holds a query only until it is awaited.
 /// </summary>
-internal sealed class DirectWatch(DirectSession session, ParkedQuery call) : INotifyCompletion
+internal sealed class DirectWatch : INotifyCompletion
 {
+    private readonly DirectSession _session;
+    private readonly Action _wake;
+    private ParkedQuery? _query;
     private Action? _continuation;
-    private bool _hasResponded;
+
+    public DirectWatch(DirectSession session) => (_session, _wake) = (session, Wake);
 
     public bool IsCompleted => false;
+
+    /// <summary>Returns this watch, to be awaited once for the query.</summary>
+    public DirectWatch For(ParkedQuery query)
+    {
+        _query = query;
+        return this;
+    }
 
     public DirectWatch GetAwaiter() => this;
 
     public void OnCompleted(Action continuation)
     {
         _continuation = continuation;
-        call.OnEnded(Wake);
+        _query!.OnEnded(_wake);
     }
 
-    public ParkedQuery? GetResult() => _hasResponded ? null : call;
+    public ParkedQuery? GetResult() => Interlocked.Exchange(ref _query, null);
 
     /// <summary>Returns whether this query would render the same bytes as the shared response.</summary>
-    public bool Fits(SharedResponse response) => session.MayShare && response.IsFor(call, session.Unread.Span);
+    public bool Fits(SharedResponse response) => _session.MayShare && response.IsFor(_query!, _session.Unread.Span);
 
     /// <summary>Sends a shared response for which <see cref="Fits"/> returned true.</summary>
-    public void Send(SharedResponse response) => session.Output.Repeat(response.Bytes);
+    public void Send(SharedResponse response) => _session.Output.Repeat(response.Bytes);
 
     /// <summary>Completes the request after the shared response has been sent.</summary>
     public void End(SharedResponse response)
     {
-        session.EndShared(response, call.Start);
-        _hasResponded = true;
+        _session.EndShared(response, _query!.Start);
+        _query = null;
     }
 
     /// <summary>Resumes the session on the calling thread.</summary>
@@ -42,7 +53,7 @@ internal sealed class DirectWatch(DirectSession session, ParkedQuery call) : INo
 
     private void Wake()
     {
-        call.TakeResult();
+        _query!.TakeResult();
         if (!WakeBatch.TryAdd(this)) Resume();
     }
 }

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Overload.Core;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 
@@ -17,7 +18,7 @@ internal static class WriteRequests
     private const string KeyIgnored =
         $"{IdempotencyKey.Header} is ignored because the cluster is below state level 2; see \"consul-fast operator raft raise-level\"";
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     public static async ValueTask<RpcResult<TReply>> WriteAsync<TRequest, TReply>(
         this RpcServices services, HttpExchange exchange, WriteMethod<TRequest, TReply> method, TRequest request)
         where TRequest : IDatacenterRequest

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+using Consul.Fast.Net.Tasks;
 using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http.Routing;
@@ -34,6 +36,7 @@ internal class BlockingRead<TRequest, TReply>(ReadFetcher<TRequest, TReply> fetc
         return result.Error is { } error ? response.ErrorAsync(error) : render(response, request, result.Value);
     }
 
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder))]
     private async ValueTask RenderLaterAsync(HttpExchange exchange, TRequest request, ValueTask<RpcResult<TReply>> pending) =>
         await RenderAsync(exchange, request, await pending);
 }

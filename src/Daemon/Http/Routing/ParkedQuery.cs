@@ -29,7 +29,7 @@ internal sealed class ParkedQuery<TRequest, TReply>(
     public override void TakeResult()
     {
         // A ValueTask's result can be read only once. An exception stays in the task until RespondAsync observes it.
-        if (_pending.IsCompletedSuccessfully) _pending = new ValueTask<RpcResult<TReply>>(_pending.Result);
+        _pending = _pending.IsCompletedSuccessfully ? new ValueTask<RpcResult<TReply>>(_pending.Result) : _pending.Preserve();
     }
 
     public override bool HasResultOf(ParkedQuery other)

@@ -1,5 +1,7 @@
+using System.Runtime.CompilerServices;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Net.MsgPack;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.ObjectPool;
 
@@ -40,6 +42,7 @@ internal sealed class KeyReadMethod(string name, Func<KeyRequest, ValueTask<RpcR
         return default;
     }
 
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder))]
     private async ValueTask SendReplyLaterAsync(RpcCall call, KeyRequest request, ValueTask<RpcResult<DirEntry?>> running)
     {
         RpcResult<DirEntry?> result = await running;

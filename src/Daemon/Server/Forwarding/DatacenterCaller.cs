@@ -3,6 +3,7 @@ using Consul.Fast.Daemon.Datacenters;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Net;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Commands;
 using Microsoft.Extensions.Logging;
 
@@ -28,7 +29,7 @@ internal sealed class DatacenterCaller(
     private ForwardedQueryWatch Queries => field ??= new ForwardedQueryWatch(pool, this);
 
     /// <param name="datacenter">The target datacenter, which must not be the local datacenter.</param>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     public async ValueTask<RpcResult<TReply>> CallAsync<TRequest, TReply>(
         ServiceMethod<TRequest, TReply> method, TRequest request, string datacenter)
     {

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Net.Tasks;
 
 namespace Consul.Fast.Daemon.Server.Forwarding;
 
@@ -36,7 +37,7 @@ internal sealed class FollowerQueries(ReadIndexLoop rounds, LeaderGate gate, Tim
 
     /// <param name="handler">The local handler.</param>
     /// <param name="forward">Forwards the query with the rest of its wait time, if this server turns out to be unable to serve it.</param>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     public async ValueTask<RpcResult<TReply>> ServeAsync<TRequest, TReply>(
         TRequest request, Func<TRequest, ValueTask<RpcResult<TReply>>> handler, Func<TRequest, ValueTask<RpcResult<TReply>>> forward)
     {
@@ -87,7 +88,7 @@ internal sealed class FollowerQueries(ReadIndexLoop rounds, LeaderGate gate, Tim
 
         public CancellationToken Interruption => _interruption.Token;
 
-        [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+        [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
         public async ValueTask<bool> ConfirmAsync()
         {
             ReadVerdict verdict = await _rounds.ConfirmAsync(Interruption);

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Commands;
 
 namespace Consul.Fast.Daemon.Server.Forwarding;
@@ -21,7 +22,7 @@ internal sealed class LeaderCaller(LeaderRoute route, RpcPool pool, TimeSpan hol
 
     /// <summary>Handles an RPC locally or forwards it to the leader.</summary>
     /// <param name="handler">The local handler.</param>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     public async ValueTask<RpcResult<TReply>> CallAsync<TRequest, TReply>(
         ServiceMethod<TRequest, TReply> method, TRequest request, Func<TRequest, ValueTask<RpcResult<TReply>>> handler)
     {

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Commands;
 
 namespace Consul.Fast.Daemon.Server.Forwarding;
@@ -68,7 +69,7 @@ internal sealed class LeaderWrites(IServerContext server, LeaderGate gate, Write
         }
     }
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     private async ValueTask<RpcResult<TReply>> RunAsync<TRequest, TReply>(
         TRequest request, Func<TRequest, ValueTask<RpcResult<TReply>>> write, Func<TRequest, ValueTask<RpcResult<TReply>>>? reroute)
     {
@@ -92,7 +93,7 @@ internal sealed class LeaderWrites(IServerContext server, LeaderGate gate, Write
 
     /// <summary>Authorizes and applies a write while no conflicting write is in flight.</summary>
     /// <param name="isOpen">Whether the method accepts a token that cannot be resolved.</param>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     private async ValueTask<RpcResult<TReply>> RunOrderedAsync<TRequest, TReply>(
         WriteOrder order, bool isOpen, TRequest request, Func<TRequest, ValueTask<RpcResult<TReply>>> write)
     {

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Daemon.Server.Forwarding;
@@ -46,7 +47,7 @@ internal sealed class ReadIndexLoop(ReadIndexCaller caller, LeaderRoute route, T
     public void RemoveQuery() => Interlocked.Decrement(ref _queries);
 
     /// <summary>Waits for the verdict of a round that starts after this call.</summary>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     public async ValueTask<ReadVerdict> ConfirmAsync(CancellationToken cancellation)
     {
         if (cancellation.IsCancellationRequested) return s_canceled;

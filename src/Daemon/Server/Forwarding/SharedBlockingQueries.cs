@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Runtime.CompilerServices;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Net.MsgPack;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Storage.Watches;
 
@@ -33,7 +34,7 @@ internal sealed class SharedBlockingQueries<TRequest, TReply>(
             ? WaitAsync(request, query) : forward(request);
 
     /// <summary>Waits for a round's outcome. A query that outlasts its round spends the rest of its wait time in the next one.</summary>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     private async ValueTask<RpcResult<TReply>> WaitAsync(TRequest request, QueryRequest query)
     {
         long start = timers.Time.GetTimestamp();

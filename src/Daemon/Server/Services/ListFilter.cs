@@ -10,6 +10,8 @@ namespace Consul.Fast.Daemon.Server.Services;
 /// </summary>
 internal sealed class ListFilter<T>
 {
+    private static readonly ListFilter<T> s_none = new(expression: null, nodeMeta: null);
+
     private readonly Predicate<T>? _expression;
 
     private ListFilter(Predicate<T>? expression, IReadOnlyList<KeyValuePair<string, string>>? nodeMeta)
@@ -23,6 +25,8 @@ internal sealed class ListFilter<T>
 
     public static bool TryCreate(QueryRequest request, Selectable<T> selectors, out ListFilter<T> filter, out string error)
     {
+        (filter, error) = (s_none, "");
+        if (request is { Filter.Length: 0, NodeMetaFilters: null or { Count: 0 } }) return true;
         bool valid = FilterExpression.TryCompile(request.Filter, selectors, out Predicate<T>? expression, out error);
         filter = new ListFilter<T>(expression, request.NodeMetaFilters);
         return valid;

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
 using Consul.Fast.Consensus;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
@@ -93,7 +94,7 @@ internal sealed class CommandProposer(
             : AppendAsync(envelopes.Wrap(command, write.Attempt, accessor: ""), write.IsLikelyUnchanged);
     }
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     private async ValueTask<ProposalResult> AppendWithAccessorAsync(
         CommandEnvelopes wrapper, byte[] command, Submission write, string token)
     {

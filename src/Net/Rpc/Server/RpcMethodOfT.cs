@@ -1,6 +1,7 @@
 using System.Net;
 using System.Runtime.CompilerServices;
 using Consul.Fast.Net.MsgPack;
+using Consul.Fast.Net.Tasks;
 
 namespace Consul.Fast.Net.Rpc;
 
@@ -63,7 +64,7 @@ public sealed class RpcMethod<TRequest, TReply> : RpcMethod
         return default;
     }
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder))]
     private async ValueTask SendReplyLaterAsync(RpcCall call, TRequest request, ValueTask<RpcResult<TReply>> running)
     {
         RpcResult<TReply> result = await running.ConfigureAwait(false);

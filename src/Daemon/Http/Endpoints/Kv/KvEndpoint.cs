@@ -10,6 +10,7 @@ using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 using Microsoft.AspNetCore.Http;
@@ -160,6 +161,7 @@ internal sealed class KvEndpoint
         else await _keyLists.SendAsync(response, isLong ? response.Path : null, keys.AsRow);
     }
 
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder))]
     private async ValueTask PutAsync(HttpExchange exchange, KeyRequest request)
     {
         QueryParameters query = exchange.Query;
@@ -217,6 +219,7 @@ internal sealed class KvEndpoint
         await ApplyAsync(exchange, request, op, entry, isVerdict: op == KvsOp.DeleteCas);
     }
 
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder))]
     private async ValueTask ApplyAsync(HttpExchange exchange, KeyRequest request, string op, DirEntry entry, bool isVerdict)
     {
         string datacenter = request.Datacenter.Length == 0 ? exchange.Options.Datacenter : request.Datacenter;

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Http.Routing;
@@ -5,6 +6,7 @@ using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 using Microsoft.AspNetCore.Http;
@@ -61,6 +63,7 @@ internal sealed class SessionEndpoint(RpcServices services)
         exchange.RespondTrue(await services.WriteAsync(exchange, SessionMethods.Apply, request));
     }
 
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder))]
     private async ValueTask RenewAsync(HttpExchange exchange)
     {
         var request = new SessionSpecificRequest();
@@ -69,8 +72,15 @@ internal sealed class SessionEndpoint(RpcServices services)
             exchange.Options.ApiVersion.RenewsMalformedSessionAsMissing && UuidText.Check(request.SessionId) is not null
                 ? RpcResult<Session?>.Ok(null) : await services.CallAsync(SessionMethods.Renew, request);
         if (result.Error is { } error) exchange.Error(error);
-        else if (result.Value is { } session) exchange.Json([session], s_writeList);
+        else if (result.Value is { } session) exchange.Json(session, WriteAsList);
         else exchange.Text(StatusCodes.Status404NotFound, $"Session id '{request.SessionId}' not found");
+    }
+
+    private static void WriteAsList(Utf8JsonWriter writer, Session session)
+    {
+        writer.WriteStartArray();
+        RecordJson.Write(writer, session);
+        writer.WriteEndArray();
     }
 
     private static bool ParseId(HttpExchange exchange, SessionSpecificRequest request)

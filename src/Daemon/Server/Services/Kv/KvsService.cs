@@ -1,10 +1,12 @@
 using System.Diagnostics;
+using System.Runtime.CompilerServices;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Net.Metrics;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
@@ -28,6 +30,7 @@ internal sealed class KvsService(IServerContext server, BlockingQuery queries, C
         .Serve(KvsMethods.List, ListAsync)
         .Serve(KvsMethods.ListKeys, ListKeysAsync);
 
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     private async ValueTask<RpcResult<bool>> ApplyAsync(KvsRequest request)
     {
         long start = Stopwatch.GetTimestamp();
