@@ -1,3 +1,7 @@
+using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
+using System.Runtime.Intrinsics;
+
 namespace Consul.Fast.Gossip.Wire.Lzw;
 
 /// <summary>The result of decompression.</summary>
@@ -20,6 +24,9 @@ internal sealed class LzwDecoder
 {
     private readonly int[] _offsets = new int[LzwCode.Count];
     private readonly int[] _lengths = new int[LzwCode.Count];
+
+    /// <summary>The codes below the clear code are single bytes.</summary>
+    public LzwDecoder() => _lengths.AsSpan(0, LzwCode.Clear).Fill(1);
 
     /// <summary>Computes the decompressed length without decompressing, so that the output can be sized.</summary>
     public LzwStatus Measure(ReadOnlySpan<byte> input, int max, out int length)
@@ -44,8 +51,8 @@ internal sealed class LzwDecoder
             }
 
             if (code > codes.Last || (code == codes.Last && previous == LzwCode.None && !codes.IsFull)) return LzwStatus.Malformed;
-            if (previous != LzwCode.None) _lengths[codes.Last] = GetLength(previous) + 1;
-            total += GetLength(code);
+            if (previous != LzwCode.None) _lengths[codes.Last] = _lengths[previous] + 1;
+            total += _lengths[code];
             if (total > max) return LzwStatus.TooLarge;
             previous = codes.Advance() ? code : LzwCode.None;
         }
@@ -53,7 +60,7 @@ internal sealed class LzwDecoder
         return LzwStatus.Malformed;
     }
 
-    /// <summary>Decompresses into <paramref name="output"/>, whose length is the size limit.</summary>
+    /// <summary>Decompresses into <paramref name="output"/>, whose length is the size limit. May overwrite all of it.</summary>
     public LzwStatus Decode(ReadOnlySpan<byte> input, Span<byte> output, out int written)
     {
         CodeReader codes = new(input);
@@ -74,10 +81,10 @@ internal sealed class LzwDecoder
             if (previous != LzwCode.None)
             {
                 _offsets[codes.Last] = previousOffset;
-                _lengths[codes.Last] = GetLength(previous) + 1;
+                _lengths[codes.Last] = _lengths[previous] + 1;
             }
 
-            int length = GetLength(code);
+            int length = _lengths[code];
             if (length > output.Length - written) return LzwStatus.TooLarge;
             if (code < LzwCode.Clear) output[written] = (byte)code;
             else Copy(output, _offsets[code], written, length);
@@ -92,25 +99,22 @@ internal sealed class LzwDecoder
     /// <summary>
     /// Copies an earlier string. The newest entry may overlap the destination by one byte, which is then the first byte of the copy.
     /// </summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static void Copy(Span<byte> output, int from, int to, int length)
     {
-        if (from + length <= to)
-        {
+        // Most strings are short. A copy of fixed size is faster for those, and the following strings overwrite its excess.
+        if (length <= Vector128<byte>.Count && output.Length - to >= Vector128<byte>.Count)
+            Vector128.Create<byte>(output[from..]).CopyTo(output[to..]);
+        else
             output.Slice(from, length).CopyTo(output[to..]);
-            return;
-        }
-
-        output.Slice(from, length - 1).CopyTo(output[to..]);
-        output[to + length - 1] = output[to];
+        if (from + length > to) output[to + length - 1] = output[to];
     }
-
-    private int GetLength(int code) => code < LzwCode.Clear ? 1 : _lengths[code];
 
     /// <summary>Reads variable-width codes and tracks the newest table entry.</summary>
     private ref struct CodeReader(ReadOnlySpan<byte> input)
     {
         private readonly ReadOnlySpan<byte> _input = input;
-        private uint _bits;
+        private ulong _bits;
         private int _count;
         private int _position;
         private int _width = LzwCode.WidthMin;
@@ -129,6 +133,7 @@ internal sealed class LzwDecoder
         }
 
         /// <summary>Advances to the next code. Returns false if the table is full, so the string just read starts no entry.</summary>
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
         public bool Advance()
         {
             Last++;
@@ -144,8 +149,16 @@ internal sealed class LzwDecoder
             return false;
         }
 
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
         public bool TryRead(out int code)
         {
+            if (_count < _width && _input.Length - _position >= sizeof(uint))
+            {
+                _bits |= (ulong)BinaryPrimitives.ReadUInt32LittleEndian(_input[_position..]) << _count;
+                _position += sizeof(uint);
+                _count += 32;
+            }
+
             while (_count < _width)
             {
                 if (_position == _input.Length)
@@ -154,7 +167,7 @@ internal sealed class LzwDecoder
                     return false;
                 }
 
-                _bits |= (uint)_input[_position++] << _count;
+                _bits |= (ulong)_input[_position++] << _count;
                 _count += 8;
             }
 
