@@ -18,6 +18,9 @@ internal sealed partial class NodeLoop
     private OutgoingStream? _merging;
     private IPEndPoint? _mergingFrom;
 
+    /// <summary>The lists for decoding a push/pull request; null while a request uses them.</summary>
+    private DecodeScratch? _spareScratch;
+
     /// <summary>Reads a stream's single request and replies to it. Connection errors propagate to the caller.</summary>
     public async Task ServeStreamAsync(TcpConnection connection)
     {
@@ -25,7 +28,7 @@ internal sealed partial class NodeLoop
         using GossipCipher? cipher = NewCipher();
         using StreamMessageReader reader = new(_wire, cipher, isReply: false);
         StreamStatus status = await StreamTransfer.ReadAsync(connection, reader, limit.Token);
-        byte[]? response = null;
+        ReadOnlyMemory<byte> response = default;
         if (status == StreamStatus.Complete)
         {
             response = reader.Type == MessageType.PushPull
@@ -38,7 +41,7 @@ internal sealed partial class NodeLoop
             if (!text.IsEmpty) response = await OnLoop(() => _streamWriter.Write(new ErrResp(text)).ToArray());
         }
 
-        if (response is null) return;
+        if (response.IsEmpty) return;
         limit.CancelAfter(_options.Swim.StreamTimeout);
         await connection.Stream.WriteAsync(response, limit.Token);
     }
@@ -53,18 +56,21 @@ internal sealed partial class NodeLoop
             Token: 0, Command: 0, StreamKind.Ping, address, IsJoin: false, request, SeqNo, _options.Swim.ProbeTimeout, IsPullOnly: false));
     }
 
-    /// <returns>The reply, or null if the request is malformed or too many push/pulls are pending.</returns>
-    private async Task<byte[]?> ServePushPullAsync(StreamMessageReader reader, IPEndPoint from)
+    /// <returns>The reply, which is empty if the request is malformed or too many push/pulls are pending.</returns>
+    private async Task<ReadOnlyMemory<byte>> ServePushPullAsync(StreamMessageReader reader, IPEndPoint from)
     {
+        DecodeScratch scratch = Interlocked.Exchange(ref _spareScratch, null) ?? new DecodeScratch();
         try
         {
-            if (Interlocked.Increment(ref _pushPulls) >= PushPullsMax) return null;
-            if (!PushPullDecoder.TryDecode(reader.Message, new DecodeScratch(), out PushPullState state)) return null;
+            if (Interlocked.Increment(ref _pushPulls) >= PushPullsMax) return default;
+            if (!PushPullDecoder.TryDecode(reader.Message, scratch, out PushPullState state)) return default;
             return await await OnLoop(() => _stateEncoder.EncodeAsync(state.IsJoin, isReply: true, () => MergeRequest(state, from)));
         }
         finally
         {
             Interlocked.Decrement(ref _pushPulls);
+            scratch.ReleasePushPull();
+            Volatile.Write(ref _spareScratch, scratch);
         }
     }
 
@@ -121,7 +127,8 @@ internal sealed partial class NodeLoop
         {
             string path = $"tcp {connection.LocalEndPoint}->{connection.RemoteEndPoint}";
             limit.CancelAfter(stream.Timeout);
-            byte[] request = stream.Kind == StreamKind.Ping ? stream.Request : await await OnLoop(() => EncodePushPullAsync(stream));
+            ReadOnlyMemory<byte> request =
+                stream.Kind == StreamKind.Ping ? stream.Request : await await OnLoop(() => EncodePushPullAsync(stream));
             using GossipCipher? cipher = NewCipher();
             using StreamMessageReader reader = new(_wire, cipher, isReply: true);
             string action = "write";
@@ -148,8 +155,9 @@ internal sealed partial class NodeLoop
         }
     }
 
-    private Task<byte[]> EncodePushPullAsync(OutgoingStream stream) => stream.IsPullOnly
-        ? Task.FromResult(_streamWriter.Write(new PushPullState(stream.IsJoin, default, false, default), isReply: false).ToArray())
+    private Task<ReadOnlyMemory<byte>> EncodePushPullAsync(OutgoingStream stream) => stream.IsPullOnly
+        ? Task.FromResult<ReadOnlyMemory<byte>>(
+            _streamWriter.Write(new PushPullState(stream.IsJoin, default, false, default), isReply: false).ToArray())
         : _stateEncoder.EncodeAsync(stream.IsJoin, isReply: false);
 
     /// <returns>An error message, or null on success.</returns>
@@ -170,6 +178,7 @@ internal sealed partial class NodeLoop
                 _mergingFrom = stream.Target;
                 _core.OnPushPullReply(Now, stream.Token, state);
                 _merging = null;
+                _scratch.ReleasePushPull();
                 return null;
             default:
                 return $"received invalid msgType ({(int)reader.Type}), expected {Expected(stream.Kind)} from={stream.Target}";

@@ -13,7 +13,8 @@ namespace Consul.Fast.Gossip.Node;
 /// </summary>
 /// <remarks>
 /// Every request gets a state that was captured after it arrived. A joining member therefore misses no change, and a restarted member sees
-/// the record that it has to refute.
+/// the record that it has to refute. Compression takes most of the time, so a round whose state equals the previous round's only encrypts
+/// that round's content again.
 /// </remarks>
 internal sealed class StateEncoder(GossipCore core, LoopInbox inbox, WireSettings wire)
 {
@@ -21,9 +22,13 @@ internal sealed class StateEncoder(GossipCore core, LoopInbox inbox, WireSetting
     private readonly List<Request> _waiting = [];
     private bool _isEncoding;
 
-    /// <summary>Returns the push/pull message, which may be shared and must not be modified.</summary>
+    // Rounds do not overlap, so the loop and the encoding thread take turns with these fields.
+    private PushPullBuffer _spareBuffer = new();
+    private EncodedState? _previous;
+
+    /// <summary>Returns the push/pull message, which may be shared.</summary>
     /// <param name="captured">Runs on the loop as soon as the state has been captured.</param>
-    public Task<byte[]> EncodeAsync(bool isJoin, bool isReply, Action? captured = null)
+    public Task<ReadOnlyMemory<byte>> EncodeAsync(bool isJoin, bool isReply, Action? captured = null)
     {
         var request = new Request(new Header(isJoin, isReply), captured);
         _waiting.Add(request);
@@ -47,7 +52,7 @@ internal sealed class StateEncoder(GossipCore core, LoopInbox inbox, WireSetting
         Header header = _waiting[0].Header;
         List<Request> round = _waiting.FindAll(request => request.Header == header);
         _waiting.RemoveAll(request => request.Header == header);
-        PushPullState state = core.LocalState(new PushPullBuffer(), header.IsJoin);
+        PushPullState state = core.LocalState(_spareBuffer, header.IsJoin);
         foreach (Request request in round) request.NotifyCaptured();
         _thread.Post(() => FinishRound(round, state, header.IsReply));
         return true;
@@ -58,7 +63,8 @@ internal sealed class StateEncoder(GossipCore core, LoopInbox inbox, WireSetting
         try
         {
             using GossipCipher? cipher = wire.Keyring is { } keyring ? new GossipCipher(keyring) : null;
-            byte[] message = new StreamMessageWriter(wire, cipher).Write(state, isReply).ToArray();
+            var writer = new StreamMessageWriter(wire, cipher);
+            ReadOnlyMemory<byte> message = writer.WriteContent(GetContent(state, writer), isReply);
             foreach (Request request in round) request.Message.TrySetResult(message);
         }
         catch (Exception exception)
@@ -69,11 +75,23 @@ internal sealed class StateEncoder(GossipCore core, LoopInbox inbox, WireSetting
         inbox.Add(new LoopCall<bool>(StartRound));
     }
 
+    private byte[] GetContent(in PushPullState state, StreamMessageWriter writer)
+    {
+        if (_previous is not null && _previous.State.IsSameCapture(state)) return _previous.Content;
+        var encoded = new EncodedState(state, _spareBuffer, writer.CreateContent(state));
+        _spareBuffer = _previous?.Buffer ?? new PushPullBuffer();
+        _previous = encoded;
+        return encoded.Content;
+    }
+
+    /// <param name="Buffer">Holds the lists of the state.</param>
+    private sealed record EncodedState(PushPullState State, PushPullBuffer Buffer, byte[] Content);
+
     private readonly record struct Header(bool IsJoin, bool IsReply);
 
     private sealed record Request(Header Header, Action? Captured)
     {
-        public TaskCompletionSource<byte[]> Message { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public TaskCompletionSource<ReadOnlyMemory<byte>> Message { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         /// <summary>An exception fails only this request.</summary>
         public void NotifyCaptured()

@@ -14,6 +14,16 @@ internal sealed class DecodeScratch
     public ScratchList<BufferedEvents> Events;
     public ScratchList<BufferedEvent> EventItems;
     public ScratchList<ReadOnlyMemory<byte>> Filters;
+
+    /// <summary>Empties the lists of a push/pull, so that they do not keep its message alive.</summary>
+    public void ReleasePushPull()
+    {
+        Nodes.Release();
+        Statuses.Release();
+        Names.Release();
+        Events.Release();
+        EventItems.Release();
+    }
 }
 
 /// <summary>A reusable list whose contents are exposed as memory.</summary>
@@ -32,6 +42,13 @@ internal struct ScratchList<T>
     {
         if (_items?.Length > RetainedMax) _items = null;
         Count = 0;
+    }
+
+    /// <summary>Clears the list, and drops the references in its items.</summary>
+    public void Release()
+    {
+        _items.AsSpan(0, Count).Clear();
+        Clear();
     }
 
     public void Add(T item)

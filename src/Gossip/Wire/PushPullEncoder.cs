@@ -6,6 +6,17 @@ namespace Consul.Fast.Gossip.Wire;
 /// <summary>Encodes push/pull and user messages for TCP streams. Pure and allocation-free.</summary>
 internal static class PushPullEncoder
 {
+    /// <summary>Exceeds the size of the header, and the size of a node without its name and tags.</summary>
+    private const int OverheadBytesMax = 96;
+
+    /// <summary>Returns an upper bound on the encoded size of the header and the nodes.</summary>
+    public static int GetSizeMax(ReadOnlySpan<PushNodeState> nodes)
+    {
+        int size = OverheadBytesMax;
+        foreach (ref readonly PushNodeState node in nodes) size += OverheadBytesMax + node.Name.Length + node.Meta.Length;
+        return size;
+    }
+
     /// <param name="userState">Encoded user state; empty for none. The decoded user state in <c>state</c> is ignored.</param>
     public static void Encode(in PushPullState state, ReadOnlySpan<byte> userState, IBufferWriter<byte> output)
     {

@@ -62,7 +62,8 @@ internal sealed class WireBuffer : IBufferWriter<byte>
         return _bytes.AsSpan(_end);
     }
 
-    private void Require(int sizeHint)
+    /// <summary>Makes space for that many more bytes.</summary>
+    public void Require(int sizeHint)
     {
         if (_bytes.Length - _end < Math.Max(sizeHint, 1)) Grow(sizeHint);
     }

@@ -38,13 +38,13 @@ public sealed class StateEncoderTests : AsyncDisposableTest
     [Fact]
     public async Task Joins_during_a_round_share_the_next_which_has_each_record_from_before_its_merge()
     {
-        Task<byte[]> first = await JoinAsync("restarted", incarnation: 5);
-        Task<byte[]> second = await JoinAsync("restarted", incarnation: 6), third = await JoinAsync("new", incarnation: 1);
-        Task<byte[]> periodic = await _loop.OnLoop(() => _encoder.EncodeAsync(isJoin: false, isReply: true));
+        Task<ReadOnlyMemory<byte>> first = await JoinAsync("restarted", incarnation: 5);
+        Task<ReadOnlyMemory<byte>> second = await JoinAsync("restarted", incarnation: 6), third = await JoinAsync("new", incarnation: 1);
+        Task<ReadOnlyMemory<byte>> periodic = await _loop.OnLoop(() => _encoder.EncodeAsync(isJoin: false, isReply: true));
         Assert.Equal("join: self 1", Describe(await first));
 
         await EndRoundAsync();
-        Assert.Same(await second, await third);
+        Assert.True((await second).Equals(await third), "the same memory");
         Assert.Equal("join: restarted 5, self 1", Describe(await second));
 
         await EndRoundAsync();
@@ -55,24 +55,60 @@ public sealed class StateEncoderTests : AsyncDisposableTest
     public async Task Exception_in_one_merge_fails_only_that_request()
     {
         _ = await JoinAsync("first", incarnation: 1);
-        Task<byte[]> broken = await _loop.OnLoop(() => _encoder.EncodeAsync(true, true, static () => throw new InvalidOperationException()));
-        Task<byte[]> other = await JoinAsync("other", incarnation: 1);
+        Task<ReadOnlyMemory<byte>> broken = await _loop.OnLoop(() => _encoder.EncodeAsync(true, true, static () => throw new InvalidOperationException()));
+        Task<ReadOnlyMemory<byte>> other = await JoinAsync("other", incarnation: 1);
 
         await EndRoundAsync();
         await Assert.ThrowsAsync<InvalidOperationException>(() => broken);
         Assert.Equal("join: first 1, self 1", Describe(await other));
     }
 
-    private static string Describe(byte[] message)
+    [Fact]
+    public async Task Every_round_sends_the_bytes_of_a_fresh_encoding_whatever_changed_since_the_previous_round()
+    {
+        ReadOnlyMemory<byte> name = NodeFixture.Bytes("other");
+        var alive = new Alive(1, name, _address, default, VersionVector.Consul);
+        Action[] changes =
+        [
+            () => _loop.Core.OnAlive(_loop.Now, alive, _address),
+            () => _loop.Core.OnAlive(_loop.Now, alive with { Incarnation = 2, Meta = NodeFixture.Bytes("tags") }, _address),
+            () => _loop.Core.OnUserEvent(_loop.Now, new SerfUserEvent(9, name, default, CC: false), name),
+            // The following event and the second intent leave the clocks unchanged.
+            () => _loop.Core.OnUserEvent(_loop.Now, new SerfUserEvent(9, name, name, CC: false), name),
+            () => _loop.Core.OnJoinIntent(_loop.Now, new JoinIntent(20, NodeFixture.Bytes("unknown")), name),
+            () => _loop.Core.OnJoinIntent(_loop.Now, new JoinIntent(10, name), name),
+            () => _loop.Core.OnDead(_loop.Now, new Dead(2, name, name)),
+        ];
+        foreach (Action change in changes)
+        {
+            await AssertFreshAsync(change, isJoin: false);
+            await AssertFreshAsync(static () => { }, isJoin: false);
+        }
+
+        await AssertFreshAsync(static () => { }, isJoin: true);
+    }
+
+    private async Task AssertFreshAsync(Action change, bool isJoin)
+    {
+        (Task<ReadOnlyMemory<byte>> message, PushPullState state) = await _loop.OnLoop(() =>
+        {
+            change();
+            return (_encoder.EncodeAsync(isJoin, isReply: true), _loop.Core.LocalState(new PushPullBuffer(), isJoin));
+        });
+        Assert.Equal(new StreamMessageWriter(new WireSettings(), null).Write(state, isReply: true).ToArray(), (await message).ToArray());
+        await EndRoundAsync();
+    }
+
+    private static string Describe(ReadOnlyMemory<byte> message)
     {
         using StreamMessageReader reader = new(new WireSettings(), cipher: null, isReply: true);
-        Assert.Equal(StreamStatus.Complete, reader.Append(message));
+        Assert.Equal(StreamStatus.Complete, reader.Append(message.Span));
         Assert.True(PushPullDecoder.TryDecode(reader.Message, new DecodeScratch(), out PushPullState state));
         IEnumerable<string> nodes = state.Nodes.ToArray().Select(static node => $"{Encoding.UTF8.GetString(node.Name.Span)} {node.Incarnation}");
         return $"{(state.IsJoin ? "join" : "periodic")}: {string.Join(", ", nodes.Order(StringComparer.Ordinal))}";
     }
 
-    private Task<Task<byte[]>> JoinAsync(string name, uint incarnation)
+    private Task<Task<ReadOnlyMemory<byte>>> JoinAsync(string name, uint incarnation)
     {
         PushNodeState[] nodes = [new(NodeFixture.Bytes(name), _address, default, incarnation, NodeState.Alive, VersionVector.Consul)];
         var state = new PushPullState(IsJoin: true, nodes, HasUserState: false, default);

@@ -31,6 +31,9 @@ internal sealed class StreamMessageWriter
         _cipher = cipher;
     }
 
+    /// <summary>Null if messages are sent unencrypted.</summary>
+    private GossipCipher? EncryptingCipher => _cipher is { HasKeys: true } && _settings.VerifyOutgoing ? _cipher : null;
+
     public ReadOnlyMemory<byte> Write(in Ping message)
     {
         _plain.Reset(Headroom);
@@ -55,11 +58,25 @@ internal sealed class StreamMessageWriter
     /// <param name="isReply">True for a reply, which carries no label.</param>
     public ReadOnlyMemory<byte> Write(in PushPullState state, bool isReply)
     {
-        _userState.Reset(0);
-        if (state.HasUserState) SerfEncoder.Encode(state.UserState, _userState);
-        _plain.Reset(Headroom);
-        PushPullEncoder.Encode(state, _userState.Span, _plain);
+        Encode(state);
         return Wrap(isReply);
+    }
+
+    /// <summary>Returns the content of a push/pull, compressed if enabled, which <see cref="WriteContent"/> can send repeatedly.</summary>
+    public byte[] CreateContent(in PushPullState state)
+    {
+        Encode(state);
+        return (_settings.Compress ? Compress() : _plain).Span.ToArray();
+    }
+
+    /// <param name="content">A result of <see cref="CreateContent"/>.</param>
+    public ReadOnlyMemory<byte> WriteContent(ReadOnlySpan<byte> content, bool isReply)
+    {
+        if (EncryptingCipher is { } cipher) return AddLabel(Encrypt(cipher, content), isReply);
+        _plain.Reset(Headroom);
+        content.CopyTo(_plain.GetSpan(content.Length));
+        _plain.Advance(content.Length);
+        return AddLabel(_plain, isReply);
     }
 
     /// <param name="message">The Serf type byte and body.</param>
@@ -70,10 +87,23 @@ internal sealed class StreamMessageWriter
         return Wrap(isReply: false);
     }
 
+    private void Encode(in PushPullState state)
+    {
+        _userState.Reset(0);
+        if (state.HasUserState) SerfEncoder.Encode(state.UserState, _userState);
+        _plain.Reset(Headroom);
+        _plain.Require(PushPullEncoder.GetSizeMax(state.Nodes.Span) + _userState.Length);
+        PushPullEncoder.Encode(state, _userState.Span, _plain);
+    }
+
     private ReadOnlyMemory<byte> Wrap(bool isReply)
     {
         WireBuffer buffer = _settings.Compress ? Compress() : _plain;
-        if (_cipher is { HasKeys: true } && _settings.VerifyOutgoing) buffer = Encrypt(_cipher, buffer);
+        return AddLabel(EncryptingCipher is { } cipher ? Encrypt(cipher, buffer.Span) : buffer, isReply);
+    }
+
+    private ReadOnlyMemory<byte> AddLabel(WireBuffer buffer, bool isReply)
+    {
         if (!isReply && !_settings.Label.IsEmpty)
         {
             Span<byte> head = buffer.Prepend(_settings.LabelBytes);
@@ -96,7 +126,7 @@ internal sealed class StreamMessageWriter
         return _compressed;
     }
 
-    private WireBuffer Encrypt(GossipCipher cipher, WireBuffer message)
+    private WireBuffer Encrypt(GossipCipher cipher, ReadOnlySpan<byte> message)
     {
         _encrypted.Reset(Headroom);
         int size = GossipCipher.GetSize(message.Length, GossipCipher.CurrentVersion);
@@ -105,7 +135,7 @@ internal sealed class StreamMessageWriter
         BinaryPrimitives.WriteUInt32BigEndian(associated[1..], (uint)size);
         _settings.Label.Span.CopyTo(associated[EncryptedHeadBytes..]);
         associated = associated[..(EncryptedHeadBytes + _settings.Label.Length)];
-        cipher.Encrypt(message.Span, associated, GossipCipher.CurrentVersion, _encrypted.GetSpan(size));
+        cipher.Encrypt(message, associated, GossipCipher.CurrentVersion, _encrypted.GetSpan(size));
         _encrypted.Advance(size);
         associated[..EncryptedHeadBytes].CopyTo(_encrypted.Prepend(EncryptedHeadBytes));
         return _encrypted;
