@@ -10,7 +10,7 @@ internal sealed class ConfigEntryGraph
     public static readonly string[] ChainKinds =
         [ConfigEntryKinds.ServiceRouter, ConfigEntryKinds.ServiceSplitter, ConfigEntryKinds.ServiceResolver];
 
-    private readonly IConfigEntrySource _entries;
+    private readonly IValidatedEntries _entries;
     private readonly string _kind;
     private readonly string _name;
     private readonly SortedSet<string> _chains = new(StringComparer.Ordinal);
@@ -18,7 +18,7 @@ internal sealed class ConfigEntryGraph
     private readonly List<ServiceIntentionsConfigEntry> _intentions = [];
     private readonly Dictionary<string, (string Protocol, string StartType)> _compiled = new(StringComparer.Ordinal);
 
-    private ConfigEntryGraph(IConfigEntrySource entries, string kind, string name)
+    private ConfigEntryGraph(IValidatedEntries entries, string kind, string name)
     {
         _entries = entries;
         _kind = kind;
@@ -29,13 +29,24 @@ internal sealed class ConfigEntryGraph
     /// <param name="kind">The kind of the changed entry. The name is passed as spelled in the request.</param>
     /// <param name="proposed">The new entry, or null to delete it.</param>
     /// <returns>The reason the change is rejected, or null.</returns>
-    public static string? Check(IConfigEntrySource entries, string kind, string name, IConfigEntry? proposed)
+    public static string? Check(IValidatedEntries entries, string kind, string name, IConfigEntry? proposed)
     {
         if (JwtReferences.Check(entries, kind, name, proposed) is { } error) return error;
         if (ConfigEntryKinds.Newer.Contains(kind)) return null;
         var graph = new ConfigEntryGraph(entries, kind, name);
         return graph.GatewayClash() ?? (graph.CollectAffected(proposed) ? graph.Check(proposed) : null);
     }
+
+    /// <summary>Returns whether the destination's chain compiles, and has a protocol that suits the intentions.</summary>
+    public static bool IsConsistent(IConfigEntrySource entries, ServiceIntentionsConfigEntry intentions)
+    {
+        DiscoveryChainCompiler compiler = CreateCompiler(entries, intentions.Name);
+        return compiler.TryAssemble() && Mismatch(intentions, compiler.Protocol) is null;
+    }
+
+    private static DiscoveryChainCompiler CreateCompiler(IConfigEntrySource entries, string service) => new(
+        new DiscoveryChainQuery(service, Datacenter: "dc1", UsedIn: "dc1", TrustDomain: ""),
+        DiscoveryChainEntries.Collect(entries, service));
 
     private string? GatewayClash()
     {
@@ -59,7 +70,8 @@ internal sealed class ConfigEntryGraph
                 foreach (string kind in ChainKinds)
                     _chains.UnionWith(_entries.GetByKind(kind).Select(static entry => entry.Name));
                 _ingresses.AddRange(_entries.GetByKind(ConfigEntryKinds.IngressGateway).Cast<IngressGatewayConfigEntry>());
-                break;
+                _intentions.AddRange(_entries.GetByKind(ConfigEntryKinds.ServiceIntentions).Cast<ServiceIntentionsConfigEntry>());
+                return true;
             case ConfigEntryKinds.ServiceIntentions:
                 if (proposed is not ServiceIntentionsConfigEntry intentions) return false;
                 _intentions.Add(intentions);
@@ -71,20 +83,21 @@ internal sealed class ConfigEntryGraph
             default:
                 _chains.Add(_name);
                 CollectReferring();
-                break;
+                _intentions.AddRange(_entries.GetIntentionsToCheck(_name).Cast<ServiceIntentionsConfigEntry>());
+                return true;
         }
-
-        _intentions.AddRange(_entries.GetByKind(ConfigEntryKinds.ServiceIntentions).Cast<ServiceIntentionsConfigEntry>());
-        return true;
     }
 
     private void CollectReferring()
     {
-        foreach (string kind in ChainKinds)
-            _chains.UnionWith(_entries.GetByKind(kind).Where(Refers).Select(static entry => entry.Name));
-        _ingresses.AddRange(_entries.GetByKind(ConfigEntryKinds.IngressGateway).Where(Refers).Cast<IngressGatewayConfigEntry>());
+        foreach (IConfigEntry referrer in _entries.GetReferrers(_name).Where(Refers))
+        {
+            if (referrer is IngressGatewayConfigEntry ingress) _ingresses.Add(ingress);
+            else _chains.Add(referrer.Name);
+        }
     }
 
+    /// <summary>Names match case-sensitively here, unlike in the index, because all servers must reach the same result.</summary>
     private bool Refers(IConfigEntry entry) => RelatedServices.Find(entry).Contains(_name);
 
     private string? Check(IConfigEntry? proposed)
@@ -95,15 +108,13 @@ internal sealed class ConfigEntryGraph
         // Compile the changed service first, because its error is the most informative.
         foreach (string service in _chains.Where(IsOwn).Concat(_chains.Where(service => !IsOwn(service))))
         {
-            var compiler = new DiscoveryChainCompiler(
-                new DiscoveryChainQuery(service, Datacenter: "dc1", UsedIn: "dc1", TrustDomain: ""),
-                DiscoveryChainEntries.Collect(changed, service));
+            DiscoveryChainCompiler compiler = CreateCompiler(changed, service);
             if (!compiler.TryAssemble()) return compiler.Error;
             _compiled.Add(service, (compiler.Protocol, compiler.StartType));
         }
 
         return _ingresses.Select(Mismatch).FirstOrDefault(static error => error is not null)
-            ?? _intentions.Select(Mismatch).FirstOrDefault(static error => error is not null);
+            ?? _intentions.Select(each => Mismatch(each, _compiled[each.Name].Protocol)).FirstOrDefault(static error => error is not null);
     }
 
     private bool IsOwn(string service) => service == _name;
@@ -130,11 +141,10 @@ internal sealed class ConfigEntryGraph
     }
 
     /// <summary>Permissions apply to HTTP requests, so the protocol must be HTTP.</summary>
-    private string? Mismatch(ServiceIntentionsConfigEntry intentions)
+    private static string? Mismatch(ServiceIntentionsConfigEntry intentions, string protocol)
     {
         if (intentions.Name == ConfigEntryKinds.Wildcard) return null;
         if (!(intentions.Sources ?? []).Any(static source => source.Permissions is { Count: > 0 })) return null;
-        string protocol = _compiled[intentions.Name].Protocol;
         return Protocols.IsHttpLike(protocol) ? null
             : $"service \"{intentions.Name}\" has protocol \"{protocol}\", which is incompatible with L7 intentions permissions";
     }

@@ -38,6 +38,15 @@ public sealed partial class ClusterState
         return new(IndexOf(IndexNames.ConfigEntries), chain);
     }
 
+    /// <summary>Returns the services whose discovery chains may read an entry, or null if every chain may read it.</summary>
+    public IReadOnlyList<string>? FindDependentChains(IConfigEntry entry)
+    {
+        ArgumentNullException.ThrowIfNull(entry);
+        if (entry is ProxyConfigEntry) return null;
+        if (!ChainDependents.IsServiceInput(entry.EntryKind)) return [];
+        return ChainDependents.Find(new ConfigEntrySource(this, watches: null), entry.Name);
+    }
+
     /// <summary>Compiles a discovery chain, bypassing the cache.</summary>
     internal ServiceChain CompileChain(DiscoveryChainQuery query)
     {
@@ -62,7 +71,7 @@ public sealed partial class ClusterState
         return new(IndexOf(IndexNames.ConfigEntries), (settings, error, source.HasFound));
     }
 
-    private sealed class ConfigEntrySource(ClusterState state, WatchSet? watches) : IConfigEntrySource
+    private sealed class ConfigEntrySource(ClusterState state, WatchSet? watches) : IIndexedEntries
     {
         /// <summary>Whether any lookup has found an entry.</summary>
         public bool HasFound { get; private set; }
@@ -76,5 +85,8 @@ public sealed partial class ClusterState
 
         public IReadOnlyList<IConfigEntry> GetByKind(string kind) =>
             state.Rows(ConfigEntryWriter.Table, ConfigEntryWriter.GetKey(kind, ""), watches);
+
+        public IReadOnlyList<IConfigEntry> GetReferrers(string service) =>
+            state.Rows(ChainIndex.Referrers, ChainIndex.GetScope(service), watches);
     }
 }

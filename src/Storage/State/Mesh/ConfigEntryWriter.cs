@@ -6,7 +6,7 @@ using Consul.Fast.Storage.Tables;
 
 namespace Consul.Fast.Storage.State;
 
-/// <summary>Writes and deletes config entries and updates the derived gateway links. A rejected write changes nothing.</summary>
+/// <summary>Writes and deletes config entries and updates the derived tables. A rejected write changes nothing.</summary>
 internal static class ConfigEntryWriter
 {
     /// <summary>Entries by kind and name. Snapshots store each in the form of a request, with only the entry set.</summary>
@@ -67,6 +67,7 @@ internal static class ConfigEntryWriter
         byte[] key = GetKey(kind, name);
         RemoveIds(edit, stored);
         edit.Remove(Table, key);
+        ChainIndex.ReplaceEntry(edit, stored, after: null);
         edit.SetIndex(IndexNames.ConfigEntries, index);
         VirtualIps.ReplaceEntry(edit, index, stored, after: null);
         return null;
@@ -87,6 +88,7 @@ internal static class ConfigEntryWriter
         RemoveIds(edit, stored);
         foreach (string id in IntentionIds(entry)) edit.Set(ByIntentionId, RowKey.FromUuid(id), key);
         edit.Set(Table, key, entry);
+        ChainIndex.ReplaceEntry(edit, stored, entry);
         edit.RaiseIndex(IndexNames.ConfigEntries, index);
         return null;
     }
@@ -110,16 +112,20 @@ internal static class ConfigEntryWriter
 }
 
 /// <summary>The config entries as seen by the command being applied.</summary>
-internal sealed class StoredConfigEntries(StateEdit edit) : IConfigEntrySource
+internal sealed class StoredConfigEntries(StateEdit edit) : IValidatedEntries
 {
     public IConfigEntry? Find(string kind, string name) => ConfigEntryWriter.Find(edit, kind, name);
 
-    public IReadOnlyList<IConfigEntry> GetByKind(string kind)
+    public IReadOnlyList<IConfigEntry> GetByKind(string kind) => GetRows(ConfigEntryWriter.Table, RowKey.GetScope(kind));
+
+    public IReadOnlyList<IConfigEntry> GetReferrers(string service) => GetRows(ChainIndex.Referrers, ChainIndex.GetScope(service));
+
+    public IEnumerable<IConfigEntry> GetIntentionsToCheck(string service) => ChainIndex.FindIntentionsToCheck(this, service);
+
+    public List<IConfigEntry> GetRows(GenericTable<IConfigEntry> table, ReadOnlySpan<byte> prefix)
     {
-        var scope = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
-        scope.AddScope(kind);
         var entries = new List<IConfigEntry>();
-        foreach (ByteMapEntry<IConfigEntry> entry in edit.Rows(ConfigEntryWriter.Table).WithPrefix(scope.Span)) entries.Add(entry.Value);
+        foreach (ByteMapEntry<IConfigEntry> entry in edit.Rows(table).WithPrefix(prefix)) entries.Add(entry.Value);
         return entries;
     }
 }

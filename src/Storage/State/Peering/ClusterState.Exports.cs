@@ -49,10 +49,6 @@ public sealed partial class ClusterState
         || Rows(GatewayServices.ByService, RowKey.GetScope(service), watches: null)
             .Any(static link => link.GatewayKind == ServiceKinds.TerminatingGateway);
 
-    /// <summary>Returns whether a service has a router, a splitter or a resolver, and so may depend on other services' entries.</summary>
-    public bool HasRoutingEntries(string service) =>
-        ConfigEntryGraph.ChainKinds.Any(kind => ConfigEntry(kind, service, watches: null).Value is not null);
-
     /// <summary>Returns the names that the entry lists for a peer, which may include the wildcard.</summary>
     public IEnumerable<string> ListedExports(string peer) =>
         GetExports(watches: null).Where(export => GetPeers(export).Contains(peer)).Select(static export => export.Name);
@@ -107,6 +103,9 @@ public sealed partial class ClusterState
         .Where(IsExportable);
 
     private bool HasMeshInstances(string service) => Tables.ServicesByConnect.WithPrefix(RowKey.GetScope(service)).MoveNext();
+
+    private bool HasRoutingEntries(string service) =>
+        ConfigEntryGraph.ChainKinds.Any(kind => ConfigEntry(kind, service, watches: null).Value is not null);
 
     private bool IsTypical(string service)
     {

@@ -59,8 +59,7 @@ public sealed partial class ClusterState
     {
         (ulong index, IReadOnlyList<string> direct) = ConsumersOf(service, watches);
         var peers = new SortedSet<string>(direct, StringComparer.Ordinal);
-        var entries = new ConfigEntrySource(this, watches);
-        foreach (string source in ConfigEntryGraph.ChainKinds.SelectMany(entries.GetByKind).Select(static entry => entry.Name).Distinct())
+        foreach (string source in ChainDependents.Find(new ConfigEntrySource(this, watches), service).Skip(1))
         {
             IReadOnlyList<string> consumers = ConsumersOf(source, watches).Value;
             if (!peers.IsSupersetOf(consumers) && RoutesTo(source, service, watches)) peers.UnionWith(consumers);

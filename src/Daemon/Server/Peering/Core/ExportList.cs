@@ -3,14 +3,11 @@ using Consul.Fast.Storage.State;
 
 namespace Consul.Fast.Daemon.Server.Peering.Core;
 
-/// <summary>The services that one version of the state exports to a peer. Its keys are lowercased names. Immutable.</summary>
+/// <summary>The services that are exported to a peer. Its keys are lowercased names. Only <see cref="InMesh"/> changes.</summary>
 internal sealed class ExportList
 {
     /// <summary>The keys that the entry names, and its wildcard.</summary>
     private readonly HashSet<string> _named = [];
-
-    /// <summary>The keys whose discovery chains may depend on the config entries of other services.</summary>
-    private readonly HashSet<string> _routed = [];
     private readonly bool _hasMesh;
 
     public ExportList(ClusterState state, string peer, bool hasMesh)
@@ -19,7 +16,6 @@ internal sealed class ExportList
         foreach (string name in Names) Listed[name.ToLowerInvariant()] = name;
         _named.UnionWith(state.ListedExports(peer).Select(static name => name.ToLowerInvariant()));
         if (hasMesh) InMesh.UnionWith(Listed.Keys.Where(state.IsInMesh));
-        _routed.UnionWith(InMesh.Where(state.HasRoutingEntries));
     }
 
     private ExportList() => Names = [];
@@ -38,28 +34,35 @@ internal sealed class ExportList
     public bool IsOutdated(ClusterState state, CatalogDelta delta)
     {
         if (delta.ConfigEntries.Any(static entry => entry.EntryKind == ConfigEntryKinds.ExportedServices)) return true;
-        if (_named.Contains(ConfigEntryKinds.Wildcard)
-            && delta.Services.Any(key => !_named.Contains(key) && state.MatchesExportWildcard(key) != Listed.ContainsKey(key)))
+        return _named.Contains(ConfigEntryKinds.Wildcard)
+            && delta.Services.Any(key => !_named.Contains(key) && state.MatchesExportWildcard(key) != Listed.ContainsKey(key));
+    }
+
+    /// <summary>Updates <see cref="InMesh"/> to a later state that exports the same services.</summary>
+    /// <returns>The keys that have entered or left the mesh.</returns>
+    public List<string> UpdateMesh(ClusterState state, CatalogDelta delta)
+    {
+        List<string> changed = [];
+        if (!_hasMesh) return changed;
+        IEnumerable<string> names = delta.MeshServices.Concat(delta.ConfigEntries.Select(static entry => entry.Name));
+        foreach (string key in names.Select(static name => name.ToLowerInvariant()).Where(Listed.ContainsKey))
         {
-            return true;
+            if (state.IsInMesh(key) ? InMesh.Add(key) : InMesh.Remove(key)) changed.Add(key);
         }
 
-        return _hasMesh && delta.MeshServices.Concat(delta.ConfigEntries.Select(static entry => entry.Name))
-            .Select(static name => name.ToLowerInvariant()).Where(Listed.ContainsKey)
-            .Any(key => state.IsInMesh(key) != InMesh.Contains(key) || state.HasRoutingEntries(key) != _routed.Contains(key));
+        return changed;
     }
 
     /// <summary>Returns the keys in the mesh whose discovery chains may have changed with these entries.</summary>
-    public IEnumerable<string> FindAffectedChains(IReadOnlyList<IConfigEntry> changed)
+    public IEnumerable<string> FindAffectedChains(ClusterState state, IReadOnlyList<IConfigEntry> changed)
     {
-        if (changed.Any(static entry => entry.EntryKind == ConfigEntryKinds.ProxyDefaults)) return InMesh;
-        string[] keys =
-        [
-            .. from entry in changed
-               where entry.EntryKind is ConfigEntryKinds.ServiceDefaults or ConfigEntryKinds.ServiceRouter
-                   or ConfigEntryKinds.ServiceSplitter or ConfigEntryKinds.ServiceResolver
-               select entry.Name.ToLowerInvariant(),
-        ];
-        return keys.Length == 0 ? [] : _routed.Union(keys.Where(InMesh.Contains));
+        HashSet<string> keys = [];
+        foreach (IConfigEntry entry in changed)
+        {
+            if (state.FindDependentChains(entry) is not { } dependents) return InMesh;
+            keys.UnionWith(dependents.Select(static name => name.ToLowerInvariant()).Where(InMesh.Contains));
+        }
+
+        return keys;
     }
 }

@@ -51,10 +51,15 @@ internal sealed class PeerExporter(PeerSessionOptions options, PeerOutbox outbox
         if (delta is { Services.Count: 0, MeshServices.Count: 0, ConfigEntries.Count: 0 }) return;
 
         ExportList before = _list;
+        List<string> meshChanges = [];
         if (delta is null || _list.IsOutdated(state, delta))
         {
             _list = new ExportList(state, options.Peering.Name, hasMesh: trustDomain.Length > 0);
             outbox.Offer(new(PeerResourceType.List), "exported-service-list", encoder.EncodeTexts(Names));
+        }
+        else
+        {
+            meshChanges = _list.UpdateMesh(state, delta);
         }
 
         if (!IsSubscribed(PeerResourceType.Service)) return;
@@ -65,8 +70,8 @@ internal sealed class PeerExporter(PeerSessionOptions options, PeerOutbox outbox
         }
 
         if (_list != before) OfferDifferences(state, before, offersAll: delta is null, encoder);
-        foreach (string key in gatewaysDiffer ? _list.InMesh : _list.FindAffectedChains(delta?.ConfigEntries ?? []))
-            OfferService(state, ExportedSidecars.GetName(_list.Listed[key]), encoder);
+        IEnumerable<string> chains = gatewaysDiffer ? _list.InMesh : _list.FindAffectedChains(state, delta?.ConfigEntries ?? []);
+        foreach (string key in meshChanges.Union(chains)) OfferService(state, ExportedSidecars.GetName(_list.Listed[key]), encoder);
     }
 
     private void OfferDifferences(ClusterState state, ExportList before, bool offersAll, ExportEncoder encoder)

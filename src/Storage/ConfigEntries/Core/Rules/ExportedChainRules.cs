@@ -12,29 +12,40 @@ internal static class ExportedChainRules
     /// <param name="entries">The entries before the change.</param>
     /// <param name="proposed">The new entry, or null to delete it.</param>
     /// <returns>The reason the change is rejected, or null.</returns>
-    public static string? Check(IConfigEntrySource entries, string kind, string name, IConfigEntry? proposed)
+    public static string? Check(IIndexedEntries entries, string kind, string name, IConfigEntry? proposed)
     {
-        bool isChainEntry = ConfigEntryGraph.ChainKinds.Contains(kind);
-        if (!isChainEntry && kind != ConfigEntryKinds.ExportedServices) return null;
         var changed = new ProposedEntries(entries, kind, name, proposed);
-        Func<string, bool> wasExported = GetExported(entries);
-        IEnumerable<string> services = ConfigEntryGraph.ChainKinds.SelectMany(entries.GetByKind).Select(static entry => entry.Name);
-        foreach (string service in (isChainEntry ? services.Prepend(name) : services).Distinct().Where(GetExported(changed)))
+        if (kind == ConfigEntryKinds.ExportedServices) return CheckNewExports(entries, changed);
+        if (!ConfigEntryGraph.ChainKinds.Contains(kind)) return null;
+        return FindFirstError(SelectExported(entries, ChainDependents.Find(entries, name)), service =>
         {
             string? error = FindRemoteTarget(changed, service);
-            if (wasExported(service) && error == FindRemoteTarget(entries, service))
-                error = isChainEntry ? FindNewTarget(entries, changed, service) : null;
-            if (error is not null) return $"peer exported service {GoText.Quote(service)} {error}";
-        }
-
-        return null;
+            return error == FindRemoteTarget(entries, service) ? FindNewTarget(entries, changed, service) : error;
+        });
     }
 
-    private static Func<string, bool> GetExported(IConfigEntrySource entries)
+    private static string? CheckNewExports(IConfigEntrySource before, IConfigEntrySource after)
+    {
+        List<string> routed = [.. ConfigEntryGraph.ChainKinds.SelectMany(before.GetByKind).Select(static entry => entry.Name)];
+        IEnumerable<string> added = SelectExported(after, routed).Except(SelectExported(before, routed));
+        return FindFirstError(added, service => FindRemoteTarget(after, service));
+    }
+
+    private static string? FindFirstError(IEnumerable<string> services, Func<string, string?> check) => services
+        .Select(service => check(service) is { } error ? $"peer exported service {GoText.Quote(service)} {error}" : null)
+        .FirstOrDefault(static error => error is not null);
+
+    private static IEnumerable<string> SelectExported(IConfigEntrySource entries, List<string> services)
     {
         var exports = entries.Find<ExportedServicesConfigEntry>(ConfigEntryKinds.ExportedServices, ExportedServicesRules.Default);
-        var names = new HashSet<string>((exports?.Services ?? []).Select(static each => each.Name), StringComparer.OrdinalIgnoreCase);
-        return service => names.Contains(service) || names.Contains(ConfigEntryKinds.Wildcard);
+        var unexported = new HashSet<string>(services, StringComparer.OrdinalIgnoreCase);
+        foreach (ExportedService export in exports?.Services ?? [])
+        {
+            if (export.Name == ConfigEntryKinds.Wildcard) return services;
+            unexported.Remove(export.Name);
+        }
+
+        return services.Where(service => !unexported.Contains(service));
     }
 
     private static string? FindRemoteTarget(IConfigEntrySource entries, string service)
