@@ -25,6 +25,9 @@ internal interface IValidatedEntries : IIndexedEntries
     /// chain reads these entries, and those that are inconsistent already. Every server must reject the change for either.
     /// </summary>
     IEnumerable<IConfigEntry> GetIntentionsToCheck(string service);
+
+    /// <summary>Returns the intentions that name a JWT provider.</summary>
+    IReadOnlyList<IConfigEntry> GetJwtIntentions();
 }
 
 internal static class ConfigEntrySource

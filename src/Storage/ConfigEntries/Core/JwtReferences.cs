@@ -7,7 +7,7 @@ internal static class JwtReferences
 {
     /// <param name="proposed">The new entry, or null to delete it.</param>
     /// <returns>The reason the change is rejected, or null.</returns>
-    public static string? Check(IConfigEntrySource entries, string kind, string name, IConfigEntry? proposed)
+    public static string? Check(IValidatedEntries entries, string kind, string name, IConfigEntry? proposed)
     {
         if (proposed is ServiceIntentionsConfigEntry written)
         {
@@ -17,7 +17,7 @@ internal static class JwtReferences
         }
 
         if (kind != ConfigEntryKinds.JwtProvider || proposed is not null) return null;
-        bool isUsed = entries.GetByKind(ConfigEntryKinds.ServiceIntentions).Cast<ServiceIntentionsConfigEntry>().SelectMany(GetProviders)
+        bool isUsed = entries.GetJwtIntentions().Cast<ServiceIntentionsConfigEntry>().SelectMany(GetProviders)
             .Contains(name, StringComparer.OrdinalIgnoreCase);
         return isUsed ? $"JWT provider {GoText.Quote(name)} cannot be deleted while an intention names it" : null;
     }

@@ -21,6 +21,9 @@ internal static class ConfigEntryWriter
     /// <summary>Maps legacy intention IDs to the keys of the entries that contain them.</summary>
     public static readonly DerivedTable<byte[]> ByIntentionId = new();
 
+    /// <summary>The intentions that name a JWT provider, with the keys of <see cref="Table"/>.</summary>
+    public static readonly DerivedTable<IConfigEntry> JwtIntentions = new();
+
     public static IConfigEntry? Find(StateEdit edit, string kind, string name) => edit.Get(Table, GetKey(kind, name));
 
     /// <summary>Finds the entry that contains the intention with a legacy ID.</summary>
@@ -66,6 +69,7 @@ internal static class ConfigEntryWriter
         GatewayServices.DeleteGateway(edit, index, kind, name);
         byte[] key = GetKey(kind, name);
         RemoveIds(edit, stored);
+        edit.Remove(JwtIntentions, key);
         edit.Remove(Table, key);
         ChainIndex.ReplaceEntry(edit, stored, after: null);
         edit.SetIndex(IndexNames.ConfigEntries, index);
@@ -87,6 +91,9 @@ internal static class ConfigEntryWriter
         GatewayServices.SetGateway(edit, index, stored, entry);
         RemoveIds(edit, stored);
         foreach (string id in IntentionIds(entry)) edit.Set(ByIntentionId, RowKey.FromUuid(id), key);
+        bool usesJwt = entry is ServiceIntentionsConfigEntry intentions && JwtReferences.GetProviders(intentions).Any();
+        if (usesJwt) edit.Set(JwtIntentions, key, entry);
+        else edit.Remove(JwtIntentions, key);
         edit.Set(Table, key, entry);
         ChainIndex.ReplaceEntry(edit, stored, entry);
         edit.RaiseIndex(IndexNames.ConfigEntries, index);
@@ -121,6 +128,8 @@ internal sealed class StoredConfigEntries(StateEdit edit) : IValidatedEntries
     public IReadOnlyList<IConfigEntry> GetReferrers(string service) => GetRows(ChainIndex.Referrers, ChainIndex.GetScope(service));
 
     public IEnumerable<IConfigEntry> GetIntentionsToCheck(string service) => ChainIndex.FindIntentionsToCheck(this, service);
+
+    public IReadOnlyList<IConfigEntry> GetJwtIntentions() => GetRows(ConfigEntryWriter.JwtIntentions, []);
 
     public List<IConfigEntry> GetRows(GenericTable<IConfigEntry> table, ReadOnlySpan<byte> prefix)
     {

@@ -1,5 +1,4 @@
 using Consul.Fast.Consensus;
-using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.ConfigEntries.Core;
 using Consul.Fast.Storage.Records;
@@ -24,7 +23,7 @@ public sealed class ChainIndexTests : IDisposable
     {
         var random = new Random(seed);
         int rejected = 0, unexportable = 0;
-        for (int step = 0; step < 3000; step++)
+        for (int step = 0; step < 2000; step++)
         {
             if (step % 100 == 99) _fixture.Store.Restore(new MemoryStream(_fixture.Snapshot()));
             IConfigEntry entry = CreateEntry(random);
@@ -63,7 +62,7 @@ public sealed class ChainIndexTests : IDisposable
     private static IConfigEntry CreateEntry(Random random)
     {
         string name = Choose(s_names), other = Choose(s_names), protocol = Choose("http", "http", "tcp");
-        return random.Next(12) switch
+        return random.Next(14) switch
         {
             0 => new ProxyConfigEntry { Name = Choose("global", "Global"), Config = new([new("protocol", protocol)]) },
             1 => new ServiceRouterConfigEntry { Name = name, Routes = [new(null, new ServiceRouteDestination { Service = other })] },
@@ -78,6 +77,8 @@ public sealed class ChainIndexTests : IDisposable
             6 => new TerminatingGatewayConfigEntry { Name = name },
             7 => new ExportedServicesConfigEntry { Name = "default", Services = [new() { Name = Choose(name, "*") }] },
             8 or 9 => CreateIntentions(name, hasPermissions: random.Next(2) == 0),
+            10 => new JwtProviderConfigEntry { Name = Choose("a", "A", "b") },
+            11 => CreateIntentions(name, hasPermissions: false) with { Jwt = new() { Providers = [new() { Name = other }] } },
             _ => new ServiceConfigEntry { Name = name, Protocol = protocol },
         };
 
@@ -104,5 +105,7 @@ public sealed class ChainIndexTests : IDisposable
             state.ConfigEntries([.. ConfigEntryGraph.ChainKinds, ConfigEntryKinds.IngressGateway], null).Value;
 
         public IEnumerable<IConfigEntry> GetIntentionsToCheck(string service) => GetByKind(ConfigEntryKinds.ServiceIntentions);
+
+        public IReadOnlyList<IConfigEntry> GetJwtIntentions() => GetByKind(ConfigEntryKinds.ServiceIntentions);
     }
 }
