@@ -14,8 +14,8 @@ from .servers import OURS, Agent, cluster, cores_used, until
 
 CHECKS = 20
 SECONDS = 8
-# Each target accepts one key exchange group, which has this name in OpenSSL.
-TARGETS = {"HTTP": None, "HTTPS with P-256": "prime256v1", "HTTPS with P-384": "secp384r1"}
+# The only key exchange group that a target accepts, by its name in OpenSSL. With "any", it accepts the agent's first choice.
+TARGETS = {"HTTP": None, "HTTPS": "any", "HTTPS, the target accepts only P-256": "prime256v1"}
 
 
 class Target(http.server.BaseHTTPRequestHandler):
@@ -37,7 +37,8 @@ def serve(group: str | None) -> Iterator[str]:
                 subprocess.run([OURS, "tls", *command], cwd=folder, check=True, capture_output=True)
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
             context.load_cert_chain(f"{folder}/dc1-server-consul-0.pem", f"{folder}/dc1-server-consul-0-key.pem")
-            context.set_ecdh_curve(group)
+            if group != "any":
+                context.set_ecdh_curve(group)
             server.socket = context.wrap_socket(server.socket, server_side=True)
         threading.Thread(target=server.serve_forever, daemon=True).start()
         try:

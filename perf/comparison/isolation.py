@@ -1,5 +1,6 @@
 """Keeps a run from affecting the machine: a private network, a reserve of free memory, and no process that outlives the run."""
 import contextlib, os, pathlib, resource, signal, subprocess, sys
+from . import key_exchange
 
 RESERVE_BYTES = 2 * 10**9
 _INSIDE = "CONSUL_FAST_COMPARE_ISOLATED"
@@ -7,10 +8,11 @@ _INSIDE = "CONSUL_FAST_COMPARE_ISOLATED"
 
 @contextlib.contextmanager
 def isolated():
-    """Restarts this script in its own network namespace, and runs the block there while watching the available memory."""
+    """Restarts this script with its own network namespace and OpenSSL configuration, and runs the block while watching the memory."""
     if _INSIDE not in os.environ:
         user = [] if os.geteuid() == 0 else ["--map-root-user"]
-        os.execvpe("unshare", ["unshare", "--net", *user, sys.executable, *sys.argv], os.environ | {_INSIDE: "1"})
+        environment = os.environ | key_exchange.ENVIRONMENT | {_INSIDE: "1"}
+        os.execvpe("unshare", ["unshare", "--net", *user, sys.executable, *sys.argv], environment)
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
     _, hard_limit = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard_limit, hard_limit))
