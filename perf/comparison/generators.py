@@ -15,7 +15,7 @@ class Measurement(typing.NamedTuple):
     requests: int
     seconds: float
     cpu_seconds: float
-    # Includes the requests before and after the measured window. None if they are not counted.
+    # Includes the requests before and after the measured window, even those abandoned at the end. None if they are not counted.
     all_requests: int | None = None
 
 
@@ -121,7 +121,7 @@ class Http:
         total, size, errors = find(r"total (\d+) (\d+) (\d+)", output)
         if errors:
             raise WrongResponse(f"{errors:.0f} of {total:.0f} requests failed:\n{output}")
-        measurement = Measurement(*find(r"window (\S+) (\S+) (\S+)", output), total)
+        measurement = Measurement(*find(r"window (\S+) (\S+) (\S+)", output), total + self.connections)
         check_size(size / total, smallest)
         return measurement
 
@@ -193,4 +193,4 @@ class Dns:
         count, size, elapsed = find(r"(?s)Queries sent: +(\d+).*response (\d+).*Run time \(s\): +([\d.]+)", output)
         find(rf"NOERROR {count:.0f} ", output)
         check_size(size, smallest)
-        return Measurement(count, elapsed, cpu)
+        return Measurement(count, elapsed, cpu, count)

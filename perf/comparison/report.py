@@ -16,6 +16,9 @@ HEADLINE = [
     ("health of a service with 100 instances", "health-100"),
     ("DNS lookup of that service", "dns-100"),
 ]
+# The production workloads whose allocation is listed by role. The README has the first two.
+ALLOCATION = ["key", "put", "renew", "health-15", "dns-srv-15"]
+PRODUCTION = {key: workload for workloads in SETS["production"].values() for key, workload in workloads.items()}
 
 
 def load():
@@ -45,18 +48,49 @@ def duration(measurement):
     return f"{thousands(microseconds)} µs" if microseconds < 10_000 else f"{microseconds / 1000:.1f} ms"
 
 
+def size(count):
+    if count < 10_000:
+        return f"{thousands(count)} B"
+    return f"{thousands(count / 1e3)} KB" if count < 10**7 else f"{thousands(count / 1e6)} MB"
+
+
+def allocations(result):
+    """Returns the bytes per request of both products, summed over all agents, or nothing if they were not measured."""
+    return [sum(result[product]["bytes"].values()) for product in ("ours", "consul") if "bytes" in result[product]]
+
+
 def ratios(results, groups):
     return [result["ratio"] for workloads in groups for name in workloads if (result := results["workloads"].get(name))]
 
 
 def set_rows(results, name):
-    yield ["Workload", "Consul.Fast", "Consul", "times cheaper"]
+    allocated = ["allocated: Consul.Fast", "Consul"] if name == "production" else []
+    yield ["Workload", "CPU: Consul.Fast", "Consul", "times cheaper", *allocated]
     for workloads in SETS[name].values():
         for key, workload in workloads.items():
             if result := results["workloads"].get(key):
-                yield [workload.description, duration(result["ours"]), duration(result["consul"]), f"{result['ratio']:.1f}"]
+                yield [workload.description, duration(result["ours"]), duration(result["consul"]), f"{result['ratio']:.1f}",
+                       *map(size, allocations(result))]
             elif key in results["workloads"]:
                 yield [workload.description, "failed"]
+
+
+def allocation_rows(results):
+    yield ["Bytes per request", "Consul.Fast: client agent", "servers", "Consul: client agent", "servers"]
+    for key in ALLOCATION:
+        if (result := results["workloads"].get(key)) and allocations(result):
+            counts = [result[product]["bytes"][role] for product in ("ours", "consul") for role in ("client", "servers")]
+            yield [PRODUCTION[key].description, *map(thousands, counts)]
+    if "watcher_bytes" in results:
+        ours, consul = map(thousands, results["watcher_bytes"])
+        yield ["a woken watcher, directly on a server", "–", ours, "–", consul]
+
+
+def memory_rows(results):
+    yield ["Memory after these workloads", "Consul.Fast", "Consul"]
+    for kind, name in (("resident", "megabytes"), ("private", "private_megabytes")):
+        for agent, sizes in results.get(name, {}).items():
+            yield [f"{agent}: {kind}", *(f"{each} MB" for each in sizes)]
 
 
 def summary_rows(results):
@@ -68,8 +102,9 @@ def summary_rows(results):
 
 def summary(results):
     conditions = results["conditions"]
+    group = f", with {conditions['group']} key exchange" if "group" in conditions else ""
     return [f"![{CHART_TEXT}](../images/{CHART.name})", "", *table(summary_rows(results)), "",
-            f"Measured beside {describe_consul(conditions)} on {conditions['cores']} cores. {describe_method(conditions)}"]
+            f"Measured beside {describe_consul(conditions)} on {conditions['cores']} cores{group}. {describe_method(conditions)}"]
 
 
 def losses(results):
@@ -82,24 +117,27 @@ def losses(results):
 
 
 def headline_rows(results):
-    yield ["CPU time per request, at saturation", "Consul.Fast", describe_consul(results["conditions"]), "times cheaper"]
+    yield ["At saturation", "Consul.Fast", describe_consul(results["conditions"]), "times less"]
     selected = [(description, result) for description, name in HEADLINE if (result := results["workloads"].get(name))]
     for description, result in [*selected, *losses(results)]:
-        yield [description, duration(result["ours"]), duration(result["consul"]), f"{result['ratio']:.1f}"]
+        yield [f"CPU time: {description}", duration(result["ours"]), duration(result["consul"]), f"{result['ratio']:.1f}"]
     if values := ratios(results, SETS["production"].values()):
-        yield [f"median of {len(values)} workloads", "", "", f"{statistics.median(values):.1f}"]
+        yield [f"CPU time: median of {len(values)} workloads", "", "", f"{statistics.median(values):.1f}"]
+    for key in ALLOCATION[:2]:
+        if (result := results["workloads"].get(key)) and (counts := allocations(result)):
+            ours, consul = counts
+            yield [f"allocation: {PRODUCTION[key].description}", size(ours), size(consul), f"{consul / ours:.1f}" if ours else ""]
+    for agent, (ours, consul) in results.get("private_megabytes", {}).items():
+        yield [f"private memory afterwards: {agent}", f"{ours} MB", f"{consul} MB", f"{consul / ours:.1f}"]
 
 
 def blocks(results):
     """Returns the lines of each marked block that the results cover."""
-    found = {name: list(table(rows)) for name in SETS if len(rows := list(set_rows(results, name))) > 1}
-    if "megabytes" in results:
-        rows = [[agent, *(f"{size} MB" for size in sizes)] for agent, sizes in results["megabytes"].items()]
-        found["resident"] = list(table([["Resident memory after these workloads", "Consul.Fast", "Consul"], *rows]))
+    tables = {name: set_rows(results, name) for name in SETS} | {
+        "resident": memory_rows(results), "request-bytes": allocation_rows(results), "headline": headline_rows(results)}
+    found = {name: list(table(rows)) for name, each in tables.items() if len(rows := list(each)) > 1}
     if any(results["workloads"].values()):
         found["summary"] = summary(results)
-    if len(rows := list(headline_rows(results))) > 1:
-        found["headline"] = list(table(rows))
     return found
 
 

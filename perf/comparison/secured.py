@@ -28,7 +28,7 @@ class SecuredCluster(contextlib.ExitStack):
 
     def __init__(self, program, level=None, raft_multiplier=3, **settings):
         super().__init__()
-        self.level = level
+        self.level, self.has_metrics = level, "telemetry" in settings
         self._program, self._extra_settings = program, {"raft_multiplier": raft_multiplier, **settings}
         self.gossip_key, self.management_token = gossip_key(), str(uuid.uuid4())
         self._headers = {"X-Consul-Token": self.management_token}

@@ -1,7 +1,8 @@
 """Runs the sets of workloads against two secured datacenters, one of Consul.Fast and one of Consul, which take turns."""
 import concurrent.futures, contextlib, http.client, os, sys
-from . import datacenter as data
+from . import datacenter as data, heap, key_exchange
 from .generators import Request, WrongResponse
+from .secured import HTTPS_PORT, METRICS
 from .servers import identify_consul, settle
 from .workloads import SETS, WEB
 
@@ -27,17 +28,32 @@ def measure(workload, datacenter, seconds, smallest, varied):
     settle(datacenter.agents, interval=0.05, timeout=3)
     if varied:
         verify_changes_and_denials(datacenter)
+    return result
+
+
+def describe(result):
     return {"microseconds": round(result.cpu_seconds * 1e6 / result.requests, 1), "per_second": round(result.requests / result.seconds)}
 
 
-def compare(workload, datacenters, options, varied):
-    """Returns the round with the median ratio, because only measurements taken within seconds of each other are comparable."""
+def compare(workload, datacenters, options, set_name):
+    """Returns the round with the median ratio, because only measurements taken within seconds of each other are comparable.
+
+    The production set also has the allocated bytes per request. They exclude the first of several rounds, which fills caches and pools.
+    """
     sizes = [workload.verify(datacenter) for datacenter in datacenters]
-    rounds = []
-    for _ in range(options.rounds):
-        ours, consul = [measure(workload, datacenter, options.seconds, size, varied) for datacenter, size in zip(datacenters, sizes)]
+    first_metered = min(1, options.rounds - 1)
+    meters, measurements, rounds = [], [], []
+    for number in range(options.rounds):
+        if set_name == "production" and number == first_metered:
+            meters = [heap.Meter(datacenter) for datacenter in datacenters]
+        measurements.append([measure(workload, datacenter, options.seconds, size, varied=set_name == "varied")
+                             for datacenter, size in zip(datacenters, sizes)])
+        ours, consul = map(describe, measurements[-1])
         rounds.append({"ours": ours, "consul": consul, "ratio": round(consul["microseconds"] / ours["microseconds"], 2)})
-    return sorted(rounds, key=lambda result: result["ratio"])[(len(rounds) - 1) // 2]
+    median = sorted(rounds, key=lambda result: result["ratio"])[(len(rounds) - 1) // 2]
+    for product, meter, own in zip(("ours", "consul"), meters, zip(*measurements[first_metered:])):
+        median[product]["bytes"] = meter.divide(sum(each.all_requests for each in own))
+    return median
 
 
 def run_set(name, datacenters, options):
@@ -47,7 +63,7 @@ def run_set(name, datacenters, options):
             if options.workloads and key not in options.workloads:
                 continue
             try:
-                result = results[key] = compare(workload, datacenters, options, varied=name == "varied")
+                result = results[key] = compare(workload, datacenters, options, name)
                 progress = f"{result['ours']['microseconds']:10.1f} µs {result['consul']['microseconds']:10.1f} µs {result['ratio']:7.1f}"
             except (WrongResponse, OSError, http.client.HTTPException) as error:
                 results[key], progress = None, f"FAILED: {error}"
@@ -62,19 +78,30 @@ def resolve_tokens(datacenter):
 
 
 def describe_conditions(options, level):
-    return identify_consul(options.consul) | {"level": level, "cores": len(os.sched_getaffinity(0)),
+    return identify_consul(options.consul) | {"level": level, "cores": len(os.sched_getaffinity(0)), "group": key_exchange.GROUP,
                                               "seconds": options.seconds, "rounds": options.rounds}
 
 
+def read_memory(datacenters, kind):
+    return {"leader": [round(each.leader.megabytes(kind)) for each in datacenters],
+            "client agent": [round(each.client.megabytes(kind)) for each in datacenters]}
+
+
 def run(names, options, programs):
-    """Returns the conditions, each workload's result (None if it failed), and the agents' memory after the whole production set."""
+    """Returns the conditions, each workload's result (None if it failed), and after the whole production set, the memory and watchers."""
     with contextlib.ExitStack() as stack:
-        datacenters = [stack.enter_context(data.Datacenter(program, options.level)) for program in programs]
+        ours, consul = programs
+        datacenters = [stack.enter_context(data.Datacenter(ours, options.level, **METRICS)),
+                       stack.enter_context(data.Datacenter(consul, options.level))]
         for datacenter in datacenters:
             datacenter.start()
+            key_exchange.verify(datacenter.leader.host, HTTPS_PORT)
         results = {"conditions": describe_conditions(options, datacenters[0].level), "workloads": {}}
         with concurrent.futures.ThreadPoolExecutor() as pool:
             list(pool.map(data.Datacenter.fill, datacenters))
+        for datacenter in datacenters:
+            # The first reading allocates more than the later ones, whose cost a meter subtracts.
+            heap.read_by_role(datacenter)
         settle([agent for datacenter in datacenters for agent in datacenter.agents], interval=1, timeout=5)
 
         for name in filter(names.__contains__, SETS):
@@ -83,6 +110,7 @@ def run(names, options, programs):
                     resolve_tokens(datacenter)
             results["workloads"] |= run_set(name, datacenters, options)
             if name == "production" and not options.workloads:
-                results["megabytes"] = {"leader": [round(each.leader.megabytes()) for each in datacenters],
-                                        "client agent": [round(each.client.megabytes()) for each in datacenters]}
+                results["megabytes"] = read_memory(datacenters, "VmRSS")
+                results["private_megabytes"] = read_memory(datacenters, "RssAnon")
+                results["watcher_bytes"] = [heap.measure_watcher(datacenter) for datacenter in datacenters]
     return results
