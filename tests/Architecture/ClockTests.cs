@@ -53,6 +53,7 @@ public sealed class ClockTests
         ["src/Daemon/Filter/"] = CpuBudget,
         ["src/Daemon/Server/Services/Kv/KeyPages.cs"] = CpuBudget,
         ["src/Net/Buffers/"] = Memory,
+        ["src/Gossip/Wire/Streams/StreamMessageReader.cs"] = Memory,
         ["src/Daemon/Host/ApiRoutes.cs"] = Memory,
         ["src/Daemon/Http/Lists/ResponseCacheBudget.cs"] = Memory,
         ["src/Daemon/Http/Endpoints/Kv/KvEndpoint.cs"] = Memory,

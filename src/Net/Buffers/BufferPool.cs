@@ -10,7 +10,12 @@ namespace Consul.Fast.Net.Buffers;
 /// </summary>
 /// <param name="time">The clock used for trimming.</param>
 /// <param name="retainedBytesMax">The maximum total size of the free large arrays.</param>
-public sealed class BufferPool(TimeProvider time, long retainedBytesMax = BufferPool.DefaultRetainedBytes) : ArrayPool<byte>
+/// <param name="reservedBytesMax">
+/// The maximum total size of the released arrays that stay available, for work that recurs after minutes. They are a part of the heap, but
+/// on Linux not of the resident memory.
+/// </param>
+public sealed class BufferPool(TimeProvider time, long retainedBytesMax = BufferPool.DefaultRetainedBytes, long reservedBytesMax = 0)
+    : ArrayPool<byte>
 {
     /// <summary>Arrays up to this size come from the runtime's pool, which needs no lock.</summary>
     public const int SmallMax = 64 * 1024;
@@ -24,7 +29,10 @@ public sealed class BufferPool(TimeProvider time, long retainedBytesMax = Buffer
     private readonly Lock _gate = new();
 
     /// <summary>The free arrays, indexed by the binary logarithm of their length.</summary>
-    private readonly FreeList?[] _free = new FreeList?[LargestPower + 1];
+    private readonly SizeClass?[] _free = new SizeClass?[LargestPower + 1];
+
+    /// <summary>The arrays that stay available after their pages were released.</summary>
+    private readonly List<byte[]> _reserved = [];
 
     private ITimer? _timer;
     private bool _isTrimming;
@@ -32,8 +40,8 @@ public sealed class BufferPool(TimeProvider time, long retainedBytesMax = Buffer
     /// <summary>The process-wide pool.</summary>
     public static new BufferPool Shared { get; } = new(TimeProvider.System);
 
-    /// <summary>The total size of the free large arrays.</summary>
-    internal long RetainedBytes { get; private set; }
+    /// <summary>The total size of the free large arrays that have not been released.</summary>
+    public long RetainedBytes { get; private set; }
 
     public override byte[] Rent(int minimumLength)
     {
@@ -46,6 +54,14 @@ public sealed class BufferPool(TimeProvider time, long retainedBytesMax = Buffer
             {
                 RetainedBytes -= array.Length;
                 return array;
+            }
+
+            for (int i = 0; i < _reserved.Count; i++)
+            {
+                byte[] reserved = _reserved[i];
+                if (reserved.Length != 1 << power) continue;
+                _reserved.RemoveAt(i);
+                return reserved;
             }
         }
 
@@ -66,7 +82,7 @@ public sealed class BufferPool(TimeProvider time, long retainedBytesMax = Buffer
         {
             if (RetainedBytes + array.Length > retainedBytesMax) return;
             RetainedBytes += array.Length;
-            (_free[BitOperations.Log2((uint)array.Length)] ??= new FreeList()).Push(array);
+            (_free[BitOperations.Log2((uint)array.Length)] ??= new SizeClass()).Push(array);
             if (!_isTrimming) ScheduleTrim();
         }
     }
@@ -87,16 +103,23 @@ public sealed class BufferPool(TimeProvider time, long retainedBytesMax = Buffer
         List<byte[]> idle = [];
         lock (_gate)
         {
-            foreach (FreeList? list in _free) list?.MoveIdleTo(idle);
+            foreach (SizeClass? list in _free) list?.MoveIdleTo(idle);
             foreach (byte[] array in idle) RetainedBytes -= array.Length;
             ScheduleTrim();
         }
 
         foreach (byte[] array in idle) CurrentPlatform.Processes.ReleasePages(array);
+        lock (_gate)
+        {
+            foreach (byte[] array in idle)
+            {
+                if (array.Length + _reserved.Sum(static each => (long)each.Length) <= reservedBytesMax) _reserved.Add(array);
+            }
+        }
     }
 
     /// <summary>The free arrays of one size, reused in LIFO order so that surplus arrays stay idle.</summary>
-    private sealed class FreeList
+    private sealed class SizeClass
     {
         private readonly List<byte[]> _arrays = [];
 

@@ -17,14 +17,11 @@ public sealed class PushPullCostTests
     private const int Members = 14_000;
     private const long BytesMax = 2_000_000;
 
-    /// <summary>
-    /// The cheapest exchange counts, because the first ones fill the node's lists and the buffer pool. An exchange that finds the pool
-    /// trimmed also allocates the buffers for the received message.
-    /// </summary>
-    private const int Exchanges = 6;
+    /// <summary>The first exchanges fill the node's lists and the buffer pool.</summary>
+    private const int WarmUpExchanges = 3;
 
     [Fact]
-    public Task Repeated_push_pull_allocates_at_most_two_megabytes() => OwnProcess.RunAsync(static async () =>
+    public Task Periodic_push_pull_allocates_at_most_two_megabytes() => OwnProcess.RunAsync(static async () =>
     {
         var wire = new WireSettings { Keyring = new Keyring(GossipKey.Generate()) };
         GossipNodeOptions options = NodeFixture.Options("a", wire.Keyring);
@@ -40,19 +37,18 @@ public sealed class PushPullCostTests
         await ExchangeAsync(node, request, reply);
         await Until.True(() => node.Members.Count == Members + 1, "all members");
 
-        long least = long.MaxValue;
-        for (int i = 0; i < Exchanges; i++)
-        {
-            long before = GC.GetTotalAllocatedBytes(precise: true);
-            await ExchangeAsync(node, request, reply);
-            least = Math.Min(least, GC.GetTotalAllocatedBytes(precise: true) - before);
-        }
+        for (int i = 0; i < WarmUpExchanges; i++) await ExchangeAsync(node, request, reply);
+        await Until.True(static () => StreamMessageReader.Buffers.RetainedBytes > 0, "the buffers are returned");
+        await Until.True(static () => StreamMessageReader.Buffers.RetainedBytes == 0, "the buffers are released, as between real exchanges");
+        long before = GC.GetTotalAllocatedBytes(precise: true);
+        await ExchangeAsync(node, request, reply);
+        long allocated = GC.GetTotalAllocatedBytes(precise: true) - before;
 
         using StreamMessageReader reader = new(wire, cipher, isReply: true);
         Assert.Equal(StreamStatus.Complete, reader.Append(reply.ToArray()));
         Assert.True(PushPullDecoder.TryDecode(reader.Message, new DecodeScratch(), out PushPullState replied));
         Assert.Equal(Members + 1, replied.Nodes.Length);
-        Assert.True(least <= BytesMax, $"{least} bytes");
+        Assert.True(allocated <= BytesMax, $"{allocated} bytes");
     });
 
     private static async Task ExchangeAsync(GossipNode node, ReadOnlyMemory<byte> request, MemoryStream reply)

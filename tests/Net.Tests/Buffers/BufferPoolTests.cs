@@ -13,6 +13,19 @@ public sealed class BufferPoolTests
 
     public BufferPoolTests() => _pool = new BufferPool(_time, RetainedMax);
 
+    [Fact]
+    public void Released_arrays_stay_available_up_to_the_reserved_size()
+    {
+        var pool = new BufferPool(_time, reservedBytesMax: Large);
+        byte[][] arrays = [pool.Rent(Large), pool.Rent(Large)];
+        foreach (byte[] array in arrays) pool.Return(array);
+        for (int i = 0; i < 2; i++) _time.Advance(BufferPool.TrimInterval);
+        Assert.Equal(0, pool.RetainedBytes);
+        Assert.Equal(2 * Large, pool.Rent(2 * Large).Length);
+        Assert.Same(arrays[0], pool.Rent(Large));
+        Assert.NotSame(arrays[1], pool.Rent(Large));
+    }
+
     [Theory]
     [InlineData(0, 0)]
     [InlineData(BufferPool.SmallMax, BufferPool.SmallMax)]

@@ -22,9 +22,12 @@ internal sealed class StreamMessageReader : IDisposable
     private const int InitialBytes = 2048;
     private const int ReceivedBytesMax = WireLimits.StreamBytesMax + EncryptedHeadBytes + 2 + WireLimits.LabelBytesMax;
 
+    /// <summary>Covers the buffers for the state of about 15,000 members, whose push/pulls are minutes apart.</summary>
+    private const int ReservedBytesMax = 16 << 20;
+
     private readonly WireSettings _settings;
     private readonly GossipCipher? _cipher;
-    private byte[] _received = BufferPool.Shared.Rent(InitialBytes);
+    private byte[] _received = Buffers.Rent(InitialBytes);
     private byte[]? _decrypted;
     private byte[]? _expanded;
     private int _receivedBytes;
@@ -51,6 +54,8 @@ internal sealed class StreamMessageReader : IDisposable
         Compressed,
         Content,
     }
+
+    public static BufferPool Buffers { get; } = new(TimeProvider.System, reservedBytesMax: ReservedBytesMax);
 
     public StreamStatus Status { get; private set; }
 
@@ -177,7 +182,7 @@ internal sealed class StreamMessageReader : IDisposable
         span[..EncryptedHeadBytes].CopyTo(associated);
         _settings.Label.Span.CopyTo(associated[EncryptedHeadBytes..]);
         associated = associated[..(EncryptedHeadBytes + _settings.Label.Length)];
-        _decrypted = BufferPool.Shared.Rent((int)length);
+        _decrypted = Buffers.Rent((int)length);
         Span<byte> payload = span.Slice(EncryptedHeadBytes, (int)length);
         if (!_cipher!.TryDecrypt(payload, associated, _decrypted, out int plainBytes)) return Fail(StreamStatus.Undecryptable);
         ReadOnlyMemory<byte> plain = _decrypted.AsMemory(0, plainBytes);
@@ -201,7 +206,7 @@ internal sealed class StreamMessageReader : IDisposable
         LzwStatus status = lzw.Measure(compressed.Span, limit, out int length);
         if (status == LzwStatus.TooLarge) return Fail(StreamStatus.TooLarge);
         if (status != LzwStatus.Done || length == 0) return Fail(StreamStatus.BadWrapping);
-        _expanded = BufferPool.Shared.Rent(length);
+        _expanded = Buffers.Rent(length);
         lzw.Decode(compressed.Span, _expanded.AsSpan(0, length), out _);
         return TryFinish(_expanded.AsMemory(0, length), isAll: true);
     }
@@ -225,7 +230,7 @@ internal sealed class StreamMessageReader : IDisposable
 
     private void Grow(int wanted)
     {
-        byte[] grown = BufferPool.Shared.Rent((int)Math.Min(Math.Max(wanted, _received.Length * 2L), ReceivedBytesMax));
+        byte[] grown = Buffers.Rent((int)Math.Min(Math.Max(wanted, _received.Length * 2L), ReceivedBytesMax));
         _received.AsSpan(0, _receivedBytes).CopyTo(grown);
         byte[]? old = _received;
         _received = grown;
@@ -234,7 +239,7 @@ internal sealed class StreamMessageReader : IDisposable
 
     private static void Return(ref byte[]? array)
     {
-        if (array is { Length: > 0 }) BufferPool.Shared.Return(array);
+        if (array is { Length: > 0 }) Buffers.Return(array);
         array = null;
     }
 }
