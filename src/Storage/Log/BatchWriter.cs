@@ -1,32 +1,19 @@
-using FASTER.core;
-
 namespace Consul.Fast.Storage.Log;
 
 /// <summary>The tail of the log: where the next batch is written and the frame it chains to.</summary>
-/// <param name="Address">Address just past the last durable batch.</param>
-/// <param name="Link">Checksum of the last durable frame; 0 in an empty log.</param>
-/// <param name="Batch">Number of the last durable batch; 0 in an empty log.</param>
+/// <param name="Address">Address just past the last batch.</param>
+/// <param name="Link">Checksum of the last frame; 0 in an empty log.</param>
+/// <param name="Batch">Number of the last batch; 0 in an empty log.</param>
 internal readonly record struct LogTail(long Address, uint Link, ulong Batch);
 
-/// <summary>
-/// Appends batches through a <see cref="FasterLog"/>: FASTER lays out the frames in its pages and passes the pages to the device, and this
-/// class syncs them. Used only by the log writer.
-/// </summary>
-/// <remarks>
-/// FASTER's own commit records (<c>FastCommitMode</c>) are disabled: frames already delimit and checksum each batch, and omitting the
-/// records makes commits smaller and leaves recovery only one kind of record to parse.
-/// </remarks>
+/// <summary>Makes the Raft log's batches durable, and erases a batch that failed. Used only by the log writer.</summary>
 internal sealed class BatchWriter : IDisposable
 {
-    /// <summary>FASTER holds the current page and the next one in memory.</summary>
-    private const int Pages = 2;
-
     private readonly SegmentFiles _files;
     private readonly LogGeometry _geometry;
     private readonly uint _salt;
     private readonly DurableMark _mark;
-    private SegmentDevice? _device;
-    private FasterLog? _log;
+    private FrameWriter? _frames;
     private long _abandoned = -1;
 
     public BatchWriter(SegmentFiles files, LogGeometry geometry, uint salt, LogTail tail, DurableMark mark)
@@ -38,6 +25,7 @@ internal sealed class BatchWriter : IDisposable
         Tail = tail;
     }
 
+    /// <summary>The end of the last durable batch.</summary>
     public LogTail Tail { get; private set; }
 
     /// <summary>Writes and syncs a batch. On failure, the log's tail is unchanged.</summary>
@@ -48,15 +36,13 @@ internal sealed class BatchWriter : IDisposable
         try
         {
             _mark.Advance(Tail.Batch);
-            _log ??= OpenAt(Tail.Address);
+            _frames ??= new FrameWriter(_files, _geometry, _files.Size, _salt, Tail);
             var batch = _geometry.NextFrame(Tail.Address);
-            var link = WriteFrames(batch, payload);
-            _log.Commit();
-            if (_log.FlushedUntilAddress < _log.TailAddress) throw new InvalidOperationException("FASTER left part of a commit unwritten");
-            if (_device!.Failure is { } failure) throw new IOException($"cannot write the raft log: {failure.Message}", failure);
-            _files.WriteAhead(Tail.Address, _log.TailAddress);
+            if (_frames.Write(Tail.Batch + 1, payload) is { } failure)
+                throw new IOException($"cannot write the raft log: {failure.Message}", failure);
+            _files.WriteAhead(Tail.Address, _frames.Tail.Address);
             _files.Sync();
-            Tail = new LogTail(_log.TailAddress, link, Tail.Batch + 1);
+            Tail = _frames.Tail;
             _abandoned = -1;
             return batch;
         }
@@ -72,50 +58,16 @@ internal sealed class BatchWriter : IDisposable
     /// </summary>
     public void Dispose()
     {
-        _log?.Dispose();
+        _frames?.Dispose();
+        _frames = null;
         TryErase();
-    }
-
-    private uint WriteFrames(long batch, ReadOnlyMemory<byte> payload)
-    {
-        var link = Tail.Link;
-        var address = batch;
-        for (var part = 0; payload.Length > 0; part++)
-        {
-            var piece = payload[..Math.Min(payload.Length, _geometry.Capacity(address))];
-            payload = payload[piece.Length..];
-            var frame = LogFrame.Seal(_salt, link, Tail.Batch + 1, part, payload.Length == 0, piece.Span);
-            var placed = _log!.Enqueue(new FrameEntry(frame, piece));
-            if (placed != address) throw new InvalidOperationException($"FASTER placed a frame at {placed}, expected {address}");
-            link = frame.Crc;
-            address = LogGeometry.FrameEnd(address, piece.Length);
-        }
-        return link;
-    }
-
-    private FasterLog OpenAt(long address)
-    {
-        _device = new SegmentDevice(_files);
-        using var settings = new FasterLogSettings
-        {
-            LogDevice = _device,
-            LogCommitManager = new NoCommitFiles(),
-            PageSize = _geometry.PageSize,
-            MemorySize = Pages * _geometry.PageSize,
-            SegmentSize = _files.Size,
-            TryRecoverLatest = false,
-        };
-        var log = new FasterLog(settings);
-        if (address > LogGeometry.FirstAddress) log.Initialize(address, address);
-        return log;
     }
 
     /// <summary>Rolls the log back to its durable tail. FASTER cannot remove frames, so the next write reopens it.</summary>
     private void Abandon()
     {
-        _log?.Dispose();
-        _log = null;
-        _device = null;
+        _frames?.Dispose();
+        _frames = null;
         _files.ForgetUnsynced();
         _abandoned = _geometry.NextFrame(Tail.Address);
         TryErase();
@@ -127,10 +79,9 @@ internal sealed class BatchWriter : IDisposable
         if (_abandoned < 0) return;
         try
         {
-            var number = (int)(_abandoned / _files.Size);
-            if (_files.Exists(number))
+            if (_files.Exists((int)(_abandoned / _files.Size)))
             {
-                _files.Write(number, _abandoned % _files.Size, stackalloc byte[LogGeometry.Overhead]);
+                _files.Write(_abandoned, stackalloc byte[LogGeometry.Overhead]);
                 _files.Sync();
             }
             _abandoned = -1;

@@ -9,7 +9,7 @@ namespace Consul.Fast.Storage.Log;
 /// The log's segment files: segment <c>n</c> starts at address <c>n * size</c>. Reads are thread safe; all other members are used only by
 /// the log writer.
 /// </summary>
-internal sealed class SegmentFiles : IDisposable
+internal sealed class SegmentFiles : ILogFiles, IDisposable
 {
     internal const string Suffix = ".seg";
 
@@ -91,11 +91,11 @@ internal sealed class SegmentFiles : IDisposable
     }
 
     /// <summary>Writes to one segment, creating it if necessary. Durable after <see cref="Sync"/>.</summary>
-    public void Write(int number, long offset, ReadOnlySpan<byte> bytes)
+    public void Write(long address, ReadOnlySpan<byte> bytes)
     {
-        var file = OpenForWriting(number);
+        var file = OpenForWriting((int)(address / Size));
         _unsynced.Add(file);
-        _io.Write(file, bytes, offset);
+        _io.Write(file, bytes, address % Size);
     }
 
     /// <summary>
@@ -109,7 +109,7 @@ internal sealed class SegmentFiles : IDisposable
         var rest = (int)(-end & (stretch - 1));
         // Large batches would write everything twice, and save little.
         if (rest == 0 || (before - 1) / stretch == end / stretch || end - before > stretch / 4) return;
-        Write((int)(end / Size), end % Size, s_zeros.AsSpan(0, rest));
+        Write(end, s_zeros.AsSpan(0, rest));
     }
 
     /// <summary>Rewrites the bytes between two addresses, so that the next <see cref="Sync"/> flushes them to disk.</summary>
@@ -121,7 +121,7 @@ internal sealed class SegmentFiles : IDisposable
             var offset = from % Size;
             var chunk = buffer.AsSpan(0, (int)Math.Min(buffer.Length, Math.Min(to - from, Size - offset)));
             Read(from, chunk);
-            Write((int)(from / Size), offset, chunk);
+            Write(from, chunk);
             from += chunk.Length;
         }
     }
