@@ -11,7 +11,8 @@ namespace Consul.Fast.Net.Transport;
 /// </summary>
 /// <remarks>
 /// An operation tries its system call, and waits for the socket's next event if the call would block. Events are counted, so an event that
-/// arrives between the call and the wait is not lost.
+/// arrives between the call and the wait is not lost. Where events are edge-triggered, a socket that was drained is not read again before
+/// its next event, so a message costs one system call.
 /// </remarks>
 internal sealed class PolledOperations : IThreadPoolWorkItem, IDisposable
 {
@@ -25,6 +26,9 @@ internal sealed class PolledOperations : IThreadPoolWorkItem, IDisposable
     private Action? _reader;
     private Action? _writer;
     private int _events;
+
+    /// <summary>The number of events before the last receive, if that receive left the socket empty.</summary>
+    private int? _drainedAt;
     private long _bytesInTurn;
     private volatile bool _isDisposed;
 
@@ -41,7 +45,9 @@ internal sealed class PolledOperations : IThreadPoolWorkItem, IDisposable
 
     private bool IsOnPoller => SocketPoller.Current == _poller;
 
-    /// <summary>Receives data, or returns 0 at EOF. A zero-byte receive waits until data or EOF is available.</summary>
+    /// <summary>
+    /// Receives data, or returns 0 at EOF. A zero-byte receive waits until data or EOF is available, or a drained socket has an event.
+    /// </summary>
     /// <exception cref="IOException">The connection is broken.</exception>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<int> ReceiveAsync(Memory<byte> buffer, SocketFlags flags, CancellationToken cancellation)
@@ -51,7 +57,7 @@ internal sealed class PolledOperations : IThreadPoolWorkItem, IDisposable
         while (true)
         {
             int events = BeginAttempt(cancellation);
-            if (TryReceive(buffer.Span, flags, out int count)) return count;
+            if (TryReceive(buffer.Span, flags, events, out int count)) return count;
             await new NextEvent(this, SelectMode.SelectRead, events);
         }
     }
@@ -129,14 +135,24 @@ internal sealed class PolledOperations : IThreadPoolWorkItem, IDisposable
         return events;
     }
 
-    private bool TryReceive(Span<byte> buffer, SocketFlags flags, out int count)
+    private bool TryReceive(Span<byte> buffer, SocketFlags flags, int events, out int count)
     {
-        Span<byte> peeked = stackalloc byte[1];
-        SocketError error;
         count = 0;
-        if (buffer.IsEmpty) _socket.Receive(peeked, SocketFlags.Peek, out error);
-        else count = _socket.Receive(buffer, flags, out error);
-        return RecordTransfer(count, error);
+        // EOF can share its event with the data before it.
+        if (events == _drainedAt && !_registration.HasEnded) return false;
+        if (buffer.IsEmpty) return _drainedAt is not null || HasInput();
+        count = _socket.Receive(buffer, flags, out SocketError error);
+        bool hasReceived = RecordTransfer(count, error);
+        bool isDrained = !hasReceived || (flags == SocketFlags.None && count > 0 && count < buffer.Length);
+        _drainedAt = isDrained && SocketPoller.SupportsStreams ? events : null;
+        return hasReceived;
+    }
+
+    /// <summary>Returns whether data or EOF is available.</summary>
+    private bool HasInput()
+    {
+        _socket.Receive(stackalloc byte[1], SocketFlags.Peek, out SocketError error);
+        return RecordTransfer(0, error);
     }
 
     private Socket? TryAccept()

@@ -44,6 +44,9 @@ public sealed class PolledSocket : IValueTaskSource, IDisposable
 
     internal ulong Tag { get; }
 
+    /// <summary>Whether an event has reported EOF or an error. It is set before <c>onArrival</c> is called for that event.</summary>
+    internal bool HasEnded => _hasEnded;
+
     /// <summary>Completes when <see cref="TryReceive"/> may find data.</summary>
     public ValueTask WaitAsync()
     {
@@ -88,8 +91,8 @@ public sealed class PolledSocket : IValueTaskSource, IDisposable
 
     internal void OnArrival(bool hasEnded)
     {
-        _onArrival?.Invoke();
         if (hasEnded) _hasEnded = true;
+        _onArrival?.Invoke();
         if (Interlocked.Exchange(ref _state, Readable) == Awaited) _arrival.SetResult(true);
         else if (hasEnded && _aborted is { } aborted && IsExhausted())
             ThreadPool.UnsafeQueueUserWorkItem(static source => source.Cancel(), aborted, preferLocal: false);

@@ -7,6 +7,7 @@ namespace Consul.Fast.Net.Transport;
 /// A network stream whose zero-byte reads complete only when data or EOF is available. .NET's complete on any socket event, even for data
 /// that was already read, which makes TLS rent a buffer and hold it while the connection is idle.
 /// </summary>
+/// <remarks>The few sockets on a poller give up that guarantee to save a system call; see <see cref="PolledOperations"/>.</remarks>
 public sealed class SocketStream : NetworkStream
 {
     private readonly SystemSocket? _owner;

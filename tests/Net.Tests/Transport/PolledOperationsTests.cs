@@ -77,6 +77,70 @@ public sealed class PolledOperationsTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task A_drained_socket_is_not_read_before_its_next_event_where_events_are_edge_triggered()
+    {
+        Stream near = _near.OpenStream();
+        byte[] buffer = new byte[8];
+        // The poller reports no event while this test runs on its thread.
+        await _poller.YieldAsync();
+        Deliver(1);
+        Assert.Equal(1, await near.ReadAsync(buffer));
+        Deliver(2);
+        Task<int> read = near.ReadAsync(buffer).AsTask();
+        Assert.Equal(!SocketPoller.SupportsStreams, read.IsCompleted);
+        Assert.Equal((1, 2), (await read.WaitAsync(Until.Deadline), (int)buffer[0]));
+
+        void Deliver(byte value)
+        {
+            _far.Native!.Send([value]);
+            Assert.True(_near.Native!.Poll(Until.Deadline, SelectMode.SelectRead));
+        }
+    }
+
+    [Fact]
+    public async Task EOF_that_arrives_together_with_data_is_reported()
+    {
+        Stream near = _near.OpenStream();
+        byte[] buffer = new byte[8];
+        await _poller.YieldAsync();
+        Task<int> read = near.ReadAsync(buffer).AsTask();
+        _far.Native!.Send([1, 2]);
+        _far.Native.Shutdown(SocketShutdown.Send);
+
+        Assert.Equal(2, await read.WaitAsync(Until.Deadline));
+        Assert.Equal(0, await near.ReadAsync(Memory<byte>.Empty).AsTask().WaitAsync(Until.Deadline));
+        Assert.Equal(0, await near.ReadAsync(buffer).AsTask().WaitAsync(Until.Deadline));
+    }
+
+    [Fact]
+    public async Task Messages_that_are_shorter_or_longer_than_the_buffer_arrive_without_a_further_event()
+    {
+        (Stream near, Stream far) = (_near.OpenStream(), _far.OpenStream());
+        byte[] buffer = new byte[8];
+        for (int round = 0; round < 1000; round++)
+        {
+            byte[] sent = new byte[1 + (round % 25)];
+            new Random(round).NextBytes(sent);
+            Task<byte[]> received = ReceiveAsync(sent.Length, waitsFirst: round % 2 == 0);
+            await far.WriteAsync(sent);
+            Assert.Equal(sent, await received.WaitAsync(Until.Deadline));
+        }
+
+        async Task<byte[]> ReceiveAsync(int length, bool waitsFirst)
+        {
+            List<byte> received = [];
+            while (received.Count < length)
+            {
+                if (waitsFirst) Assert.Equal(0, await near.ReadAsync(Memory<byte>.Empty));
+                int count = await near.ReadAsync(buffer);
+                received.AddRange(buffer.Take(count));
+            }
+
+            return [.. received];
+        }
+    }
+
+    [Fact]
     public async Task Cancellation_ends_a_read_and_leaves_the_socket_usable()
     {
         Stream near = _near.OpenStream();
