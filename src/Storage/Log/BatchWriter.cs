@@ -59,7 +59,6 @@ internal sealed class BatchWriter : IDisposable
     public void Dispose()
     {
         _frames?.Dispose();
-        _frames = null;
         TryErase();
     }
 

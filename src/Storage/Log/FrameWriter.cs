@@ -20,6 +20,7 @@ internal sealed class FrameWriter : IDisposable
     private readonly LogDevice _device;
     private readonly FasterLog _log;
     private FasterLogScanIterator? _unwritten;
+    private bool _isDisposed;
 
     /// <param name="segmentSize">A multiple of the page size, and a power of two.</param>
     /// <param name="tail">The end of the existing frames.</param>
@@ -46,11 +47,12 @@ internal sealed class FrameWriter : IDisposable
     /// <summary>The end of the last batch that was written.</summary>
     public LogTail Tail { get; private set; }
 
-    /// <summary>Writes a batch. After a failure, the writer can only be disposed.</summary>
+    /// <summary>Writes a batch. After a failure, every call returns the same error.</summary>
     /// <param name="payload">At least five bytes: FASTER would place a smaller frame in the gap at the end of a page.</param>
     /// <returns>Null on success, otherwise the error of the files.</returns>
     public Exception? Write(ulong batch, ReadOnlyMemory<byte> payload)
     {
+        if (_device.Failure is { } earlier) return earlier;
         var link = Enqueue(batch, payload);
         Flush();
         if (_device.Failure is { } failure) return failure;
@@ -61,6 +63,9 @@ internal sealed class FrameWriter : IDisposable
 
     public void Dispose()
     {
+        // FASTER counts references, so it must be disposed only once.
+        if (_isDisposed) return;
+        _isDisposed = true;
         _unwritten?.Dispose();
         _log.Dispose();
         _device.Dispose();
