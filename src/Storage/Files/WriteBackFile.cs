@@ -20,6 +20,8 @@ public sealed class WriteBackFile(string path) : IDisposable
 
     private int _unsent;
 
+    public long Position => _file.Position;
+
     public void Write(ReadOnlySpan<byte> bytes)
     {
         _file.Write(bytes);

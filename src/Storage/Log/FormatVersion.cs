@@ -12,15 +12,25 @@ public sealed class DataFormatException(string message) : IOException(message);
 
 /// <summary>
 /// The <c>version</c> file next to the log and snapshots. It holds the format version, so that an older binary rejects newer data instead
-/// of reporting it as damaged, and the salt for the log's checksums, e.g. <c>2 1f3c07aa</c>.
+/// of reporting it as damaged, and the salt for the log's checksums, e.g. <c>2 1f3c07aa</c>. The format never falls.
 /// </summary>
+/// <remarks>
+/// Up to format 6, the state level follows from the format. A new directory has format 7 at any level, so from that format the level is a
+/// third field, e.g. <c>7 1f3c07aa 0</c>.
+/// </remarks>
 public static class FormatVersion
 {
     /// <summary>The newest format that this binary reads.</summary>
     public const int Supported = LevelZero + StateFeature.SupportedLevel;
 
-    /// <summary>The format of a new directory. Each state level adds one, and changes nothing else in the files.</summary>
+    /// <summary>The state level from which every server stores its snapshots as FASTER logs.</summary>
+    internal const int FasterSnapshotsLevel = 5;
+
+    /// <summary>The lowest format for state level 0. Each level adds one.</summary>
     private const int LevelZero = 2;
+
+    /// <summary>The first format whose snapshots may be FASTER logs.</summary>
+    private const int FasterSnapshots = LevelZero + FasterSnapshotsLevel;
 
     /// <summary>The format that predates salted checksums; its salt is 0.</summary>
     private const int Unsalted = 1;
@@ -28,30 +38,37 @@ public static class FormatVersion
     public const string FileName = "version";
 
     /// <summary>Checks the format of the log and snapshot directory, creating the directory and its version file if they are new.</summary>
+    /// <param name="maxLevel">The server's <c>max_state_level</c>. A new directory stays readable by the releases of that level.</param>
     /// <returns>The salt of the log's checksums.</returns>
     /// <exception cref="DataFormatException">The directory was written by a newer version, or its version file is unreadable.</exception>
-    public static uint Check(string directory)
+    public static uint Check(string directory, int? maxLevel = null)
     {
         PlatformFiles.CreateDirectory(directory, PlatformFiles.PrivateDirectory);
-        var path = Path.Combine(directory, FileName);
-        if (File.Exists(path)) return Read(path).Salt;
+        if (File.Exists(Path.Combine(directory, FileName))) return Read(directory).Salt;
         var log = Path.Combine(directory, FasterRaftLog.DirectoryName);
         if (Directory.Exists(log) && Directory.EnumerateFiles(log).Any())
             throw new DataFormatException($"data directory {directory} holds a log but no {FileName} file");
         var salt = BitConverter.ToUInt32(RandomNumberGenerator.GetBytes(sizeof(uint)));
-        Write(directory, LevelZero, salt);
+        Write(directory, new Content(maxLevel < FasterSnapshotsLevel ? LevelZero : FasterSnapshots, salt, Level: 0));
         return salt;
     }
 
     /// <summary>Returns the highest state level that was applied from a directory that has passed <see cref="Check"/>.</summary>
-    public static int ReadLevel(string directory) => Math.Max(0, Read(Path.Combine(directory, FileName)).Format - LevelZero);
+    public static int ReadLevel(string directory) => Read(directory).Level;
 
-    /// <summary>Durably records a state level, so that a binary that cannot apply it rejects the directory.</summary>
-    public static void WriteLevel(string directory, int level) =>
-        Write(directory, LevelZero + level, Read(Path.Combine(directory, FileName)).Salt);
-
-    private static (int Format, uint Salt) Read(string path)
+    /// <summary>Durably records a higher state level, so that a binary that cannot apply it rejects the directory.</summary>
+    public static void WriteLevel(string directory, int level)
     {
+        var current = Read(directory);
+        Write(directory, current with { Format = Math.Max(current.Format, LevelZero + level), Level = level });
+    }
+
+    /// <summary>Returns whether every binary that accepts the directory can read snapshots that are FASTER logs.</summary>
+    internal static bool AllowsFasterSnapshots(string directory) => Read(directory).Format >= FasterSnapshots;
+
+    private static Content Read(string directory)
+    {
+        var path = Path.Combine(directory, FileName);
         var text = File.ReadAllText(path).Trim();
         var parts = text.Split(' ');
         if (!int.TryParse(parts[0], NumberStyles.None, CultureInfo.InvariantCulture, out var format) || format == 0)
@@ -59,24 +76,32 @@ public static class FormatVersion
         if (format > Supported)
             throw new DataFormatException(
                 $"data directory was written by a newer version (format {format}, this binary supports {Supported})");
-        if (format == Unsalted && parts.Length == 1) return (format, 0);
-        if (format == Unsalted || parts.Length != 2
+        if (format == Unsalted && parts.Length == 1) return new Content(format, Salt: 0, Level: 0);
+        if (format == Unsalted || parts.Length < 2 || (format < FasterSnapshots && parts.Length > 2)
             || !uint.TryParse(parts[1], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var salt))
             throw new DataFormatException($"{path} does not contain the salt for format {format}: \"{text}\"");
-        return (format, salt);
+        if (format < FasterSnapshots) return new Content(format, salt, format - LevelZero);
+        if (parts.Length != 3 || !int.TryParse(parts[2], NumberStyles.None, CultureInfo.InvariantCulture, out var level)
+            || level > format - LevelZero)
+            throw new DataFormatException($"{path} does not contain the state level for format {format}: \"{text}\"");
+        return new Content(format, salt, level);
     }
 
-    private static void Write(string directory, int format, uint salt)
+    private static void Write(string directory, Content content)
     {
+        var text = string.Create(CultureInfo.InvariantCulture, $"{content.Format} {content.Salt:x8}");
+        if (content.Format >= FasterSnapshots) text += string.Create(CultureInfo.InvariantCulture, $" {content.Level}");
         var path = Path.Combine(directory, FileName);
         var temporary = path + ".tmp";
         using (var file = new FileStream(temporary, FileMode.Create, FileAccess.Write))
         {
-            file.Write(Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{format} {salt:x8}\n")));
+            file.Write(Encoding.ASCII.GetBytes(text + "\n"));
             DiskSync.SyncFile(file);
         }
         DiskSync.SyncParentDirectory(directory);
         File.Move(temporary, path, overwrite: true);
         DiskSync.SyncDirectory(directory);
     }
+
+    private readonly record struct Content(int Format, uint Salt, int Level);
 }

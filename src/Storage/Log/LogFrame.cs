@@ -10,7 +10,7 @@ namespace Consul.Fast.Storage.Log;
 /// </summary>
 /// <param name="Crc">Checksum over the frame's length, the fields below and the payload.</param>
 /// <param name="Link">Checksum of the previous frame; 0 in the first frame of a log.</param>
-/// <param name="Batch">Batch number, starting at 1. A batch starts only after the previous batch is durable.</param>
+/// <param name="Batch">Batch number, starting at 1. In the Raft log, a batch starts only after the previous batch is durable.</param>
 /// <param name="Part">Position of the frame in its batch, from 0.</param>
 /// <param name="IsLast">True in the frame that completes the batch.</param>
 internal readonly record struct LogFrame(uint Crc, uint Link, ulong Batch, int Part, bool IsLast)
@@ -32,14 +32,20 @@ internal readonly record struct LogFrame(uint Crc, uint Link, ulong Batch, int P
     {
         frame = default;
         if (source.Length <= HeaderSize) return false;
-        var part = BinaryPrimitives.ReadUInt32LittleEndian(source[16..]);
-        frame = new LogFrame(
-            BinaryPrimitives.ReadUInt32LittleEndian(source),
-            BinaryPrimitives.ReadUInt32LittleEndian(source[4..]),
-            BinaryPrimitives.ReadUInt64LittleEndian(source[8..]),
+        frame = ReadHeader(source);
+        return frame.Crc == Checksum(salt, source[..HeaderSize], source[HeaderSize..]);
+    }
+
+    /// <summary>Reads a header without verifying it.</summary>
+    public static LogFrame ReadHeader(ReadOnlySpan<byte> header)
+    {
+        var part = BinaryPrimitives.ReadUInt32LittleEndian(header[16..]);
+        return new LogFrame(
+            BinaryPrimitives.ReadUInt32LittleEndian(header),
+            BinaryPrimitives.ReadUInt32LittleEndian(header[4..]),
+            BinaryPrimitives.ReadUInt64LittleEndian(header[8..]),
             (int)(part & ~LastBit),
             (part & LastBit) != 0);
-        return frame.Crc == Checksum(salt, source[..HeaderSize], source[HeaderSize..]);
     }
 
     public void WriteTo(Span<byte> header)

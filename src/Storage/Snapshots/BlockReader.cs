@@ -3,32 +3,43 @@ using K4os.Compression.LZ4;
 
 namespace Consul.Fast.Storage.Snapshots;
 
-/// <summary>Reads and verifies a state file (see <see cref="BlockStream"/>). Holds one block in memory.</summary>
-internal sealed class BlockReader : ForwardStream
+/// <summary>Reads and verifies a state file of any format (see <see cref="BlockStream"/>). Holds one block in memory.</summary>
+internal abstract class BlockReader(FileStream file) : ForwardStream
 {
-    private readonly FileStream _file;
     private readonly byte[] _raw = new byte[BlockStream.BlockSize];
-    private readonly byte[] _stored = new byte[BlockStream.BlockSize];
     private int _position;
     private int _filled;
     private long _delivered;
-    private uint _crc;
     private bool _ended;
-
-    /// <exception cref="InvalidDataException">The file does not start with the state file's magic bytes.</exception>
-    public BlockReader(string path)
-    {
-        _file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, bufferSize: 0);
-        Span<byte> mark = stackalloc byte[BlockStream.Mark.Length];
-        if (_file.ReadAtLeast(mark, mark.Length, throwOnEndOfStream: false) == mark.Length && mark.SequenceEqual(BlockStream.Mark)) return;
-        _file.Dispose();
-        throw Damage(0, "it is not a state file");
-    }
 
     public override long Position
     {
         get => _delivered;
         set => throw new NotSupportedException();
+    }
+
+    protected long FileOffset => file.Position;
+
+    /// <exception cref="InvalidDataException">The file does not start with the state file's magic bytes.</exception>
+    public static BlockReader Open(string path)
+    {
+        var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, bufferSize: 0);
+        try
+        {
+            Span<byte> mark = stackalloc byte[BlockStream.MarkSize];
+            file.ReadAtLeast(mark, mark.Length, throwOnEndOfStream: false);
+            return BlockStream.ReadMark(mark) switch
+            {
+                StateFormat.Flat => new FlatBlockReader(file),
+                StateFormat.Faster => new FasterBlockReader(file),
+                _ => throw Damage(file, 0, "it is not a state file"),
+            };
+        }
+        catch
+        {
+            file.Dispose();
+            throw;
+        }
     }
 
     public override int Read(Span<byte> buffer)
@@ -49,50 +60,53 @@ internal sealed class BlockReader : ForwardStream
         return ValueTask.FromResult(Read(buffer.Span));
     }
 
+    /// <summary>Reads the next block or the trailer, and verifies its checksum. The result is valid until the next call.</summary>
+    protected abstract StoredBlock ReadBlock();
+
+    /// <param name="at">The offset to report if the file ends too early.</param>
+    protected void ReadFully(long at, Span<byte> target)
+    {
+        if (file.ReadAtLeast(target, target.Length, throwOnEndOfStream: false) < target.Length) throw Damage(at, "unexpected end of file");
+    }
+
+    protected InvalidDataException Damage(long at, string what) => Damage(file, at, what);
+
     protected override void Dispose(bool disposing)
     {
-        if (disposing) _file.Dispose();
+        if (disposing) file.Dispose();
         base.Dispose(disposing);
     }
+
+    private static InvalidDataException Damage(FileStream file, long at, string what) =>
+        new($"snapshot file {file.Name} is damaged at byte {at}: {what}");
 
     private bool TryReadBlock()
     {
         if (_ended) return false;
-        var at = _file.Position;
-        Span<byte> header = stackalloc byte[BlockStream.HeaderSize];
-        ReadFully(at, header);
-        var size = BinaryPrimitives.ReadInt32LittleEndian(header);
-        var raw = BinaryPrimitives.ReadInt32LittleEndian(header[4..]);
-        var crc = BinaryPrimitives.ReadUInt32LittleEndian(header[8..]);
-        if (size == 0 && raw == 0)
+        var block = ReadBlock();
+        if (block.RawLength is not { } length)
         {
-            ReadTrailer(at, crc);
+            CheckTrailer(block);
+            _ended = true;
             return false;
         }
-        if (size <= 0 || size > raw || raw > BlockStream.BlockSize) throw Damage(at, "a block has an impossible length");
-        var stored = _stored.AsSpan(0, size);
-        ReadFully(at, stored);
-        if (BlockStream.Checksum(_crc, size, raw, stored) != crc) throw Damage(at, "a block has a wrong checksum");
-        if (size == raw) stored.CopyTo(_raw);
-        else if (LZ4Codec.Decode(stored, _raw.AsSpan(0, raw)) != raw) throw Damage(at, "a block does not decompress");
-        (_crc, _position, _filled) = (crc, 0, raw);
+        var stored = block.Data.Span;
+        if (stored.IsEmpty || stored.Length > length || length > _raw.Length)
+            throw Damage(block.Offset, "a block has an impossible length");
+        if (stored.Length == length) stored.CopyTo(_raw);
+        else if (LZ4Codec.Decode(stored, _raw.AsSpan(0, length)) != length) throw Damage(block.Offset, "a block does not decompress");
+        (_position, _filled) = (0, length);
         return true;
     }
 
-    private void ReadTrailer(long at, uint crc)
+    private void CheckTrailer(StoredBlock trailer)
     {
-        Span<byte> total = stackalloc byte[sizeof(long)];
-        ReadFully(at, total);
-        if (BlockStream.Checksum(_crc, 0, 0, total) != crc || BinaryPrimitives.ReadInt64LittleEndian(total) != _delivered)
-            throw Damage(at, "the trailer does not match");
-        if (_file.Position != _file.Length) throw Damage(_file.Position, "data follows the trailer");
-        _ended = true;
+        if (trailer.Data.Length != sizeof(long) || BinaryPrimitives.ReadInt64LittleEndian(trailer.Data.Span) != _delivered)
+            throw Damage(trailer.Offset, "the trailer does not match");
+        if (file.Position != file.Length) throw Damage(file.Position, "data follows the trailer");
     }
 
-    private void ReadFully(long at, Span<byte> target)
-    {
-        if (_file.ReadAtLeast(target, target.Length, throwOnEndOfStream: false) < target.Length) throw Damage(at, "unexpected end of file");
-    }
-
-    private InvalidDataException Damage(long at, string what) => new($"snapshot file {_file.Name} is damaged at byte {at}: {what}");
+    /// <param name="Offset">Where the block starts in the file.</param>
+    /// <param name="RawLength">Null for the trailer, whose data is the total raw length.</param>
+    protected readonly record struct StoredBlock(long Offset, ReadOnlyMemory<byte> Data, int? RawLength);
 }

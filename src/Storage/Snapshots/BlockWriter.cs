@@ -1,24 +1,16 @@
-using System.Buffers.Binary;
 using Consul.Fast.Net.Buffers;
 using Consul.Fast.Storage.Files;
 using K4os.Compression.LZ4;
 
 namespace Consul.Fast.Storage.Snapshots;
 
-/// <summary>Writes a state file (see <see cref="BlockStream"/>). Holds one block in memory.</summary>
-internal sealed class BlockWriter : SequentialStream
+/// <summary>Compresses a stream into the blocks of a state file (see <see cref="BlockStream"/>). Holds one block in memory.</summary>
+/// <param name="headerSize">The bytes that the layout puts before a block's data.</param>
+internal abstract class BlockWriter(WriteBackFile file, int headerSize) : SequentialStream
 {
-    private readonly WriteBackFile _file;
     private readonly byte[] _raw = new byte[BlockStream.BlockSize];
-    private readonly byte[] _stored = new byte[BlockStream.HeaderSize + LZ4Codec.MaximumOutputSize(BlockStream.BlockSize)];
+    private readonly byte[] _stored = new byte[headerSize + LZ4Codec.MaximumOutputSize(BlockStream.BlockSize)];
     private int _filled;
-    private uint _crc;
-
-    public BlockWriter(string path)
-    {
-        _file = new WriteBackFile(path);
-        _file.Write(BlockStream.Mark);
-    }
 
     /// <summary>Raw bytes written so far.</summary>
     public long Written { get; private set; }
@@ -33,6 +25,24 @@ internal sealed class BlockWriter : SequentialStream
         set => throw new NotSupportedException();
     }
 
+    protected WriteBackFile File => file;
+
+    /// <summary>Creates a state file, or overwrites one of any format.</summary>
+    public static BlockWriter Create(string path, StateFormat format)
+    {
+        var file = new WriteBackFile(path);
+        try
+        {
+            file.Write(BlockStream.CreateMark(format));
+            return format == StateFormat.Flat ? new FlatBlockWriter(file) : new FasterBlockWriter(file);
+        }
+        catch
+        {
+            file.Dispose();
+            throw;
+        }
+    }
+
     public override void Write(ReadOnlySpan<byte> buffer)
     {
         Written += buffer.Length;
@@ -42,7 +52,7 @@ internal sealed class BlockWriter : SequentialStream
             buffer[..count].CopyTo(_raw.AsSpan(_filled));
             buffer = buffer[count..];
             _filled += count;
-            if (_filled == _raw.Length) WriteBlock();
+            if (_filled == _raw.Length) CompressBlock();
         }
     }
 
@@ -63,38 +73,34 @@ internal sealed class BlockWriter : SequentialStream
     /// <summary>Writes the trailer and makes the file durable.</summary>
     public void Complete()
     {
-        WriteBlock();
-        Span<byte> trailer = stackalloc byte[BlockStream.TrailerSize];
-        trailer.Clear();
-        BinaryPrimitives.WriteInt64LittleEndian(trailer[BlockStream.HeaderSize..], Written);
-        var crc = BlockStream.Checksum(_crc, 0, 0, trailer[BlockStream.HeaderSize..]);
-        BinaryPrimitives.WriteUInt32LittleEndian(trailer[8..], crc);
-        _file.Write(trailer);
-        _file.Complete();
+        CompressBlock();
+        WriteTrailer();
+        file.Complete();
     }
+
+    /// <param name="block">Space for the header, followed by the block's data.</param>
+    protected abstract void WriteBlock(Memory<byte> block, int rawLength);
+
+    protected abstract void WriteTrailer();
 
     protected override void Dispose(bool disposing)
     {
-        if (disposing) _file.Dispose();
+        if (disposing) file.Dispose();
         base.Dispose(disposing);
     }
 
-    private void WriteBlock()
+    private void CompressBlock()
     {
         if (_filled == 0) return;
         var raw = _raw.AsSpan(0, _filled);
-        var target = _stored.AsSpan(BlockStream.HeaderSize);
+        var target = _stored.AsSpan(headerSize);
         var size = LZ4Codec.Encode(raw, target);
         if (size <= 0 || size >= raw.Length)
         {
             raw.CopyTo(target);
             size = raw.Length;
         }
-        _crc = BlockStream.Checksum(_crc, size, raw.Length, target[..size]);
-        BinaryPrimitives.WriteInt32LittleEndian(_stored, size);
-        BinaryPrimitives.WriteInt32LittleEndian(_stored.AsSpan(4), raw.Length);
-        BinaryPrimitives.WriteUInt32LittleEndian(_stored.AsSpan(8), _crc);
-        _file.Write(_stored.AsSpan(0, BlockStream.HeaderSize + size));
+        WriteBlock(_stored.AsMemory(0, headerSize + size), raw.Length);
         _filled = 0;
     }
 }

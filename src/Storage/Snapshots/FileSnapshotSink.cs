@@ -6,10 +6,11 @@ using Consul.Fast.Storage.Files;
 namespace Consul.Fast.Storage.Snapshots;
 
 /// <summary>Writes a snapshot into a temporary directory and publishes it on commit.</summary>
-internal sealed class FileSnapshotSink(FileSnapshotStore store, string path, SnapshotMeta meta) : ISnapshotSink
+internal sealed class FileSnapshotSink(FileSnapshotStore store, string path, SnapshotMeta meta, StateFormat format) : ISnapshotSink
 {
     private readonly string _unfinished = path + FileSnapshotStore.UnfinishedSuffix;
-    private readonly BlockWriter _state = new(Path.Combine(path + FileSnapshotStore.UnfinishedSuffix, FileSnapshotStore.StateFile));
+    private readonly BlockWriter _state =
+        BlockWriter.Create(Path.Combine(path + FileSnapshotStore.UnfinishedSuffix, FileSnapshotStore.StateFile), format);
     private bool _committed;
 
     public Stream Stream => _state;
@@ -39,7 +40,7 @@ internal sealed class FileSnapshotSink(FileSnapshotStore store, string path, Sna
             Mode = FileMode.CreateNew,
             Access = FileAccess.Write,
         }.WithMode(PlatformFiles.PrivateFile));
-        file.Write(SnapshotMetaJson.Encode(complete));
+        file.Write(SnapshotMetaJson.EncodeStored(complete, format));
         DiskSync.SyncFile(file);
     }
 }

@@ -11,7 +11,8 @@ namespace Consul.Fast.Storage.Snapshots;
 
 /// <summary>
 /// Stores snapshots as directories named <c>term-index-milliseconds</c>, each with a metadata file and a state file. A directory gets its
-/// final name only once its contents are durable, and is renamed again before it is deleted. Thread safe.
+/// final name only once its contents are durable, and is renamed again before it is deleted. The data directory's format determines the
+/// <see cref="StateFormat"/> of new snapshots; all formats are read. Thread safe.
 /// </summary>
 public sealed class FileSnapshotStore : ISnapshotStore
 {
@@ -26,6 +27,8 @@ public sealed class FileSnapshotStore : ISnapshotStore
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly int _retained;
+    private readonly string _raftDirectory;
+    private volatile StateFormat _format;
 
     /// <param name="directory">The directory for the log and snapshots; snapshots are in its <c>snapshots</c> subdirectory.</param>
     /// <param name="retained">The number of complete snapshots to retain.</param>
@@ -35,6 +38,7 @@ public sealed class FileSnapshotStore : ISnapshotStore
         ArgumentOutOfRangeException.ThrowIfLessThan(retained, 1);
         FormatVersion.Check(directory);
         _directory = Path.Combine(directory, DirectoryName);
+        _raftDirectory = directory;
         _time = time;
         _logger = logger ?? NullLogger.Instance;
         _retained = retained;
@@ -44,9 +48,13 @@ public sealed class FileSnapshotStore : ISnapshotStore
         // Log compaction relies on these snapshots, and the previous process may have exited between a rename and its sync.
         DiskSync.SyncDirectory(_directory);
         DiskSync.SyncDirectory(directory);
+        ReloadFormat();
     }
 
     public string Location => _directory;
+
+    /// <summary>Selects the format of later snapshots. Call it only while the version file is durable, as after a raised level.</summary>
+    public void ReloadFormat() => _format = FormatVersion.AllowsFasterSnapshots(_raftDirectory) ? StateFormat.Faster : StateFormat.Flat;
 
     public IReadOnlyList<SnapshotMeta> List()
     {
@@ -74,7 +82,8 @@ public sealed class FileSnapshotStore : ISnapshotStore
                 if (Directory.Exists(path) || Directory.Exists(path + UnfinishedSuffix)) continue;
                 PlatformFiles.CreateDirectory(path + UnfinishedSuffix, PlatformFiles.PrivateDirectory);
                 CleanUp(() => _spare.MoveInto(path + UnfinishedSuffix));
-                return new FileSnapshotSink(this, path, new SnapshotMeta(id, index, term, configuration, configurationIndex, Size: 0));
+                var meta = new SnapshotMeta(id, index, term, configuration, configurationIndex, Size: 0);
+                return new FileSnapshotSink(this, path, meta, _format);
             }
         }
     }
@@ -86,7 +95,7 @@ public sealed class FileSnapshotStore : ISnapshotStore
         var path = Path.Combine(GetPath(snapshot.Id), StateFile);
         try
         {
-            return new BlockReader(path);
+            return BlockReader.Open(path);
         }
         catch (DirectoryNotFoundException ex)
         {
@@ -158,7 +167,7 @@ public sealed class FileSnapshotStore : ISnapshotStore
         var file = Path.Combine(path, MetaFile);
         try
         {
-            var meta = SnapshotMetaJson.Decode(File.ReadAllBytes(file));
+            var meta = SnapshotMetaJson.DecodeStored(File.ReadAllBytes(file));
             if (meta.Id != Path.GetFileName(path)) return (null, $"{file} describes snapshot {meta.Id}");
             var error = BlockStream.FindEndError(Path.Combine(path, StateFile), meta.Size);
             return error is null ? (meta, "") : (null, error);

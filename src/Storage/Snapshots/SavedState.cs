@@ -47,7 +47,7 @@ public static class SavedState
         string file = Path.Combine(snapshot, FileSnapshotStore.MetaFile);
         try
         {
-            return SnapshotMetaJson.Decode(File.ReadAllBytes(file));
+            return SnapshotMetaJson.DecodeStored(File.ReadAllBytes(file));
         }
         catch (InvalidDataException damage)
         {
@@ -59,7 +59,7 @@ public static class SavedState
     {
         SnapshotMeta meta = ReadMeta(snapshot);
         string plain = Path.Combine(snapshot, PlainStateFile);
-        if (!File.Exists(plain)) return new ReadSnapshot(meta, new BlockReader(Path.Combine(snapshot, FileSnapshotStore.StateFile)));
+        if (!File.Exists(plain)) return new ReadSnapshot(meta, BlockReader.Open(Path.Combine(snapshot, FileSnapshotStore.StateFile)));
         FileStream state = File.OpenRead(plain);
         if (state.Length == meta.Size) return new ReadSnapshot(meta, state);
         long length = state.Length;

@@ -11,7 +11,8 @@ namespace Consul.Fast.Storage.Snapshots;
 /// <summary>The contents of <c>meta.json</c>, with properties in file order.</summary>
 internal sealed class SnapshotMetaJson
 {
-    private const int NewestVersion = 1;
+    /// <summary>The version that Consul writes, and the newest in a snapshot archive.</summary>
+    private const int ArchiveVersion = 1;
 
     public int Version { get; set; }
 
@@ -31,12 +32,26 @@ internal sealed class SnapshotMetaJson
 
     public long Size { get; set; }
 
-    /// <summary>Encodes the metadata as a single line of JSON.</summary>
-    public static byte[] Encode(SnapshotMeta meta)
+    /// <summary>Encodes an archive's metadata as a single line of JSON.</summary>
+    public static byte[] Encode(SnapshotMeta meta) => Encode(meta, ArchiveVersion);
+
+    /// <summary>
+    /// Encodes the metadata of a snapshot in a data directory. Its version is the state file's format, so that the commands of an older
+    /// binary, which do not read the directory's version file, reject the snapshot instead of reporting it as damaged.
+    /// </summary>
+    public static byte[] EncodeStored(SnapshotMeta meta, StateFormat format) => Encode(meta, (int)format);
+
+    /// <exception cref="InvalidDataException">The input is not an archive's metadata that this version can read.</exception>
+    public static SnapshotMeta Decode(ReadOnlySpan<byte> text) => Decode(text, ArchiveVersion);
+
+    /// <exception cref="InvalidDataException">The input is not a stored snapshot's metadata that this version can read.</exception>
+    public static SnapshotMeta DecodeStored(ReadOnlySpan<byte> text) => Decode(text, (int)StateFormat.Faster);
+
+    private static byte[] Encode(SnapshotMeta meta, int version)
     {
         var json = new SnapshotMetaJson
         {
-            Version = NewestVersion,
+            Version = version,
             Id = meta.Id,
             Index = meta.Index,
             Term = meta.Term,
@@ -48,8 +63,7 @@ internal sealed class SnapshotMetaJson
         return [.. JsonSerializer.SerializeToUtf8Bytes(json, SnapshotMetaContext.Plain.SnapshotMetaJson), (byte)'\n'];
     }
 
-    /// <exception cref="InvalidDataException">The input is not snapshot metadata that this version can read.</exception>
-    public static SnapshotMeta Decode(ReadOnlySpan<byte> text)
+    private static SnapshotMeta Decode(ReadOnlySpan<byte> text, int newestVersion)
     {
         SnapshotMetaJson? json;
         try
@@ -61,7 +75,8 @@ internal sealed class SnapshotMetaJson
             throw new InvalidDataException(SnapshotMetaError.Describe(text, error), error);
         }
         if (json is null) throw new InvalidDataException("the object is missing");
-        if (json.Version is < 0 or > NewestVersion) throw new InvalidDataException($"unsupported snapshot version {json.Version}");
+        if (json.Version < 0 || json.Version > newestVersion)
+            throw new InvalidDataException($"unsupported snapshot version {json.Version}");
         if (json.Configuration?.Servers is { } servers && servers.Any(s => s is null))
             throw new InvalidDataException("a server is missing");
         if (json.Size < 0) throw new InvalidDataException($"negative size {json.Size}");

@@ -54,7 +54,7 @@ public sealed class DiskTests
         await File.WriteAllTextAsync(version, "99\n");
         agent.Start();
         Assert.Equal(1, await agent.WaitForExit());
-        Assert.Contains("data directory was written by a newer version (format 99, this binary supports 6)", agent.Output.Text);
+        Assert.Contains("data directory was written by a newer version (format 99, this binary supports 7)", agent.Output.Text);
     }
 
     [Fact]
@@ -86,6 +86,32 @@ public sealed class DiskTests
         await agent.RestartAsync();
         foreach (string key in acknowledged) Assert.Equal(value, (await agent.Api.Get($"/v1/kv/{key}?raw")).Expect(200).Body);
         Assert.Equal("true", (await agent.Api.Put("/v1/kv/full/after", "x")).Expect(200).Text);
+    }
+
+    [Fact]
+    public async Task Snapshot_that_does_not_fit_is_discarded_and_writes_continue()
+    {
+        using var disk = SmallDisk.TryMount(100);
+        if (disk is null)
+        {
+            await Disk_without_space_for_a_log_fails_startup();
+            return;
+        }
+
+        using Agent agent = await Agent.StartAsync(new AgentOptions { DataDir = Path.Combine(disk.Path, "data") });
+        byte[] value = new byte[400_000];
+        new Random(7).NextBytes(value);
+        // The keys fit into the log's first segment of 64 MiB, but not into the rest of the disk.
+        for (int i = 0; i < 110; i++) (await agent.Api.Put($"/v1/kv/full/{i}", value)).Expect(200);
+
+        Assert.Contains("no space left", (await agent.Api.Get("/v1/snapshot")).Expect(500).Text, StringComparison.OrdinalIgnoreCase);
+        Assert.Empty(Directory.GetFileSystemEntries(Path.Combine(agent.DataDir, "raft/snapshots")));
+        (await agent.Api.Put("/v1/kv/after", value)).Expect(200);
+        (await agent.Api.Delete("/v1/kv/full/?recurse")).Expect(200);
+        (await agent.Api.Get("/v1/snapshot")).Expect(200);
+        await agent.KillAsync();
+        await agent.RestartAsync();
+        Assert.Equal(value, (await agent.Api.Get("/v1/kv/after?raw")).Expect(200).Body);
     }
 
     [Fact]

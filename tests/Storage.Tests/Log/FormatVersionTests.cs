@@ -12,10 +12,10 @@ public sealed class FormatVersionTests : IDisposable
     public void Newer_format_is_rejected_with_both_versions()
     {
         LogFixture.Open(_directory.Path).Dispose();
-        File.WriteAllText(_directory.Sub("version"), "7\n");
+        File.WriteAllText(_directory.Sub("version"), "8 1f3c07aa 6\n");
 
         var error = Assert.Throws<DataFormatException>(() => LogFixture.Open(_directory.Path));
-        Assert.Equal("data directory was written by a newer version (format 7, this binary supports 6)", error.Message);
+        Assert.Equal("data directory was written by a newer version (format 8, this binary supports 7)", error.Message);
     }
 
     [Theory]
@@ -25,6 +25,10 @@ public sealed class FormatVersionTests : IDisposable
     [InlineData("2")]
     [InlineData("2 x")]
     [InlineData("1 00000000")]
+    [InlineData("6 1f3c07aa 4")]
+    [InlineData("7 1f3c07aa")]
+    [InlineData("7 1f3c07aa x")]
+    [InlineData("7 1f3c07aa 6")]
     public void Malformed_version_file_is_rejected(string mark)
     {
         File.WriteAllText(_directory.Sub("version"), mark);
@@ -50,17 +54,34 @@ public sealed class FormatVersionTests : IDisposable
     }
 
     [Theory]
-    [InlineData("1\n", 0u, "3 00000000\n")]
-    [InlineData("2 1f3c07aa\n", 0x1f3c07aau, "3 1f3c07aa\n")]
-    public void State_level_raises_the_format_and_keeps_the_salt(string before, uint salt, string after)
+    [InlineData("1\n", 0u, 0, 1, "3 00000000\n")]
+    [InlineData("2 1f3c07aa\n", 0x1f3c07aau, 0, 1, "3 1f3c07aa\n")]
+    [InlineData("5 1f3c07aa\n", 0x1f3c07aau, 3, 4, "6 1f3c07aa\n")]
+    [InlineData("6 1f3c07aa\n", 0x1f3c07aau, 4, 5, "7 1f3c07aa 5\n")]
+    [InlineData("7 1f3c07aa 0\n", 0x1f3c07aau, 0, 1, "7 1f3c07aa 1\n")]
+    public void State_level_never_lowers_the_format_and_keeps_the_salt(string before, uint salt, int from, int to, string after)
     {
         File.WriteAllText(_directory.Sub("version"), before);
-        Assert.Equal(0, FormatVersion.ReadLevel(_directory.Path));
+        Assert.Equal(from, FormatVersion.ReadLevel(_directory.Path));
 
-        FormatVersion.WriteLevel(_directory.Path, 1);
+        FormatVersion.WriteLevel(_directory.Path, to);
 
         Assert.Equal(after, File.ReadAllText(_directory.Sub("version")));
-        Assert.Equal((1, salt), (FormatVersion.ReadLevel(_directory.Path), FormatVersion.Check(_directory.Path)));
+        Assert.Equal((to, salt), (FormatVersion.ReadLevel(_directory.Path), FormatVersion.Check(_directory.Path)));
+    }
+
+    [Theory]
+    [InlineData(null, '7')]
+    [InlineData(5, '7')]
+    [InlineData(4, '2')]
+    [InlineData(0, '2')]
+    public void New_directory_has_level_0_and_the_newest_format_unless_its_level_is_capped(int? maxLevel, char format)
+    {
+        FormatVersion.Check(_directory.Path, maxLevel);
+        // A cap that is set or removed later changes nothing.
+        FormatVersion.Check(_directory.Path, maxLevel is null ? 0 : null);
+
+        Assert.Equal((format, 0), (File.ReadAllText(_directory.Sub("version"))[0], FormatVersion.ReadLevel(_directory.Path)));
     }
 
     [Fact]

@@ -5,7 +5,12 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Storage.Tests.Snapshots;
 
-public sealed class FileSnapshotStoreTests : IDisposable
+public sealed class FlatSnapshotStoreTests() : FileSnapshotStoreTests(maxLevel: 4, FlatLayout.TrailerSize);
+
+public sealed class FasterSnapshotStoreTests() : FileSnapshotStoreTests(maxLevel: null, FasterLayout.TrailerSize);
+
+/// <summary>The guarantees that the store gives in every format.</summary>
+public abstract class FileSnapshotStoreTests : IDisposable
 {
     private static readonly ClusterConfiguration Configuration = new(
     [
@@ -15,8 +20,19 @@ public sealed class FileSnapshotStoreTests : IDisposable
 
     private readonly TemporaryDirectory _directory = new();
     private readonly ListLogger _logger = new();
+    private readonly int _trailerSize;
 
-    public void Dispose() => _directory.Dispose();
+    protected FileSnapshotStoreTests(int? maxLevel, int trailerSize)
+    {
+        FormatVersion.Check(_directory.Path, maxLevel);
+        _trailerSize = trailerSize;
+    }
+
+    public void Dispose()
+    {
+        _directory.Dispose();
+        GC.SuppressFinalize(this);
+    }
 
     private string Snapshots => _directory.Sub("snapshots");
 
@@ -108,7 +124,7 @@ public sealed class FileSnapshotStoreTests : IDisposable
     public async Task Any_corrupt_byte_in_a_state_file_is_reported_with_its_offset()
     {
         var store = Store();
-        var meta = await SaveAsync(store, 1, 1, State(300, compressible: false));
+        var meta = await SaveAsync(store, 1, 1, State(301, compressible: false));
         var original = await File.ReadAllBytesAsync(StateFile(meta));
         for (var at = 0; at < original.Length; at++)
         {
@@ -121,13 +137,43 @@ public sealed class FileSnapshotStoreTests : IDisposable
     }
 
     [Fact]
+    public async Task State_file_of_any_other_length_is_reported_by_the_listing_and_by_the_reader()
+    {
+        var store = Store();
+        var meta = await SaveAsync(store, 1, 1, State(41, compressible: false));
+        var original = await File.ReadAllBytesAsync(StateFile(meta));
+        foreach (var length in Enumerable.Range(0, original.Length).Append(original.Length + 1))
+        {
+            await File.WriteAllBytesAsync(StateFile(meta), [.. original.Append((byte)0).Take(length)]);
+            Assert.Contains(StateFile(meta), Assert.Single(store.FindDamage()), StringComparison.Ordinal);
+            var error = Assert.Throws<InvalidDataException>(() => Load(store, meta));
+            Assert.Contains($"{StateFile(meta)} is damaged at byte", error.Message, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task Memory_does_not_grow_with_the_state()
+    {
+        var block = State(BlockStream.BlockSize, compressible: false);
+        await using var sink = Store().Create(1, 1, Configuration, 1);
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        for (var i = 0; i < 100; i++) sink.Stream.Write(block);
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 4 * block.Length);
+    }
+
+    [Fact]
     public async Task Misplaced_blocks_are_detected()
     {
         var store = Store();
         var meta = await SaveAsync(store, 1, 1, new byte[3 * BlockStream.BlockSize]);
         var bytes = await File.ReadAllBytesAsync(StateFile(meta));
-        var block = (bytes.Length - BlockStream.Mark.Length - BlockStream.TrailerSize) / 3;
-        await File.WriteAllBytesAsync(StateFile(meta), [.. bytes[..(8 + block)], .. bytes[(8 + 2 * block)..]]);
+        var shorter = await SaveAsync(store, 2, 1, new byte[2 * BlockStream.BlockSize]);
+        var block = bytes.Length - (int)new FileInfo(StateFile(shorter)).Length;
+        var third = bytes.Length - _trailerSize - block;
+        var (second, trailer) = (third - block, third + block);
+        byte[] swapped = [.. bytes[..second], .. bytes[third..trailer], .. bytes[second..third], .. bytes[trailer..]];
+        await File.WriteAllBytesAsync(StateFile(meta), swapped);
 
         Assert.Throws<InvalidDataException>(() => Load(store, meta));
     }
@@ -143,7 +189,8 @@ public sealed class FileSnapshotStoreTests : IDisposable
         Assert.Equal([older.Id], store.List().Select(s => s.Id));
         var warning = Assert.Single(_logger.Messages);
         Assert.Contains(newer.Id, warning, StringComparison.Ordinal);
-        Assert.Contains($"{StateFile(newer)} has no trailer for 5000 bytes at byte 980", warning, StringComparison.Ordinal);
+        Assert.Contains(
+            $"{StateFile(newer)} has no trailer for 5000 bytes at byte {1000 - _trailerSize}", warning, StringComparison.Ordinal);
     }
 
     [Theory]

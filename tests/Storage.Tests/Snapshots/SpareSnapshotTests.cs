@@ -137,7 +137,7 @@ public sealed class SpareSnapshotTests : IDisposable
     {
         await SaveAsync(Large);
         await SaveAsync(Large);
-        await using var state = new BlockReader(path);
+        await using var state = BlockReader.Open(path);
         AssertHolds(snapshot, state);
     }
 

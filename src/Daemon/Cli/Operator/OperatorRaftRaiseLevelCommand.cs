@@ -17,7 +17,7 @@ internal sealed class OperatorRaftRaiseLevelCommand : OperatorCommand
           that support only a lower level can no longer run as servers. From level 2,
           agents retry the writes that a leader failover interrupts.
 
-              $ consul-fast operator raft raise-level 4
+              $ consul-fast operator raft raise-level 5
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -5,7 +5,7 @@ namespace Consul.Fast.Storage.Records;
 public readonly record struct StateFeature(int Level, string Name)
 {
     /// <summary>The highest state level that this binary can apply. Level 0 is what Consul 1.10 stores.</summary>
-    public const int SupportedLevel = 4;
+    public const int SupportedLevel = 5;
 
     /// <summary>Starts the text of <see cref="DescribeRaise"/>.</summary>
     public const string RaisedPrefix = "the cluster's state level was raised to ";

@@ -66,7 +66,7 @@ public sealed class SnapshotCommandTests
     [InlineData("snapshot inspect -format=zz nope", "Error opening snapshot file: open nope: no such file or directory\n")]
     [InlineData("snapshot restore nope", "Error opening snapshot file: open nope: no such file or directory\n")]
     [InlineData("snapshot save", "Missing FILE argument\n")]
-    [InlineData("snapshot save -level=5 x", "Invalid -level 5: it must be between 0 and 4\n")]
+    [InlineData("snapshot save -level=6 x", "Invalid -level 6: it must be between 0 and 5\n")]
     [InlineData("snapshot decode", "Missing FILE argument\n")]
     [InlineData("snapshot decode nope", "Error opening snapshot file: open nope: no such file or directory\n")]
     [InlineData("snapshot verify", "Missing FILE argument\n")]

@@ -1,0 +1,47 @@
+using Consul.Fast.Tests.Harness;
+
+namespace Consul.Fast.Interop.Tests;
+
+/// <summary>Runs the newest release on a data directory that this binary has created.</summary>
+public sealed class DataFormatTests
+{
+    [PeerFact(EarlierVersion.Name)]
+    public async Task Previous_release_rejects_a_new_directory_and_its_snapshots_by_their_version()
+    {
+        using Agent agent = await CreateDirectoryAndRollBackAsync(config: null);
+        agent.Start();
+        Assert.Equal(1, await agent.WaitForExit());
+        Assert.Contains("written by a newer version (format 7, this binary supports 6)", agent.Output.Text, StringComparison.Ordinal);
+
+        CommandResult verify = await CommandResult.Create(["snapshot", "verify", agent.DataDir], program: agent.Program);
+        Assert.Equal(1, verify.Exit);
+        Assert.Contains("unsupported snapshot version 2", verify.Error, StringComparison.Ordinal);
+    }
+
+    [PeerFact(EarlierVersion.Name)]
+    public async Task Previous_release_opens_a_directory_that_was_created_with_a_cap()
+    {
+        using Agent agent = await CreateDirectoryAndRollBackAsync($$"""{"max_state_level":{{UpgradeTests.NewestLevel}}}""");
+        await agent.RestartAsync();
+        Assert.Equal("blue", (await agent.Api.Get("/v1/kv/color?raw")).Text);
+    }
+
+    /// <summary>Returns a stopped server that has a Raft snapshot, and whose next start runs the newest release.</summary>
+    private static async Task<Agent> CreateDirectoryAndRollBackAsync(string? config)
+    {
+        Agent agent = await Agent.StartAsync(new AgentOptions { Config = config });
+        try
+        {
+            (await agent.Api.Put("/v1/kv/color", "blue")).Expect(200);
+            (await agent.Api.Get("/v1/snapshot")).Expect(200);
+            await agent.KillAsync();
+            agent.Program = EarlierVersion.GetProgram(UpgradeTests.NewestRelease);
+            return agent;
+        }
+        catch
+        {
+            agent.Dispose();
+            throw;
+        }
+    }
+}
