@@ -141,6 +141,8 @@ internal sealed class StateRun(int keys, int valueBytes, int rounds)
         GC.KeepAlive(held);
     }
 
+    public Task CompareSnapshotFormatsAsync(string directory) => SnapshotComparison.RunAsync(_store, directory, rounds);
+
     public async Task WriteArchiveAsync(string file)
     {
         using var state = new MemoryStream();
@@ -173,7 +175,8 @@ internal sealed class StateRun(int keys, int valueBytes, int rounds)
 
     private static int PrefixLength => "app/000000/".Length;
 
-    private static long Settled()
+    /// <summary>Collects all garbage, and returns the size of the heap.</summary>
+    public static long Settled()
     {
         GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
         return GC.GetTotalMemory(forceFullCollection: true);
