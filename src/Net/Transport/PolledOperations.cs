@@ -11,8 +11,8 @@ namespace Consul.Fast.Net.Transport;
 /// </summary>
 /// <remarks>
 /// An operation tries its system call, and waits for the socket's next event if the call would block. Events are counted, so an event that
-/// arrives between the call and the wait is not lost. Where events are edge-triggered, a socket that was drained is not read again before
-/// its next event, so a message costs one system call.
+/// arrives between the call and the wait is not lost. Where events are edge-triggered, a socket that was drained on the poller's thread
+/// is not read again before its next event, so a message costs one system call.
 /// </remarks>
 internal sealed class PolledOperations : IThreadPoolWorkItem, IDisposable
 {
@@ -27,7 +27,7 @@ internal sealed class PolledOperations : IThreadPoolWorkItem, IDisposable
     private Action? _writer;
     private int _events;
 
-    /// <summary>The number of events before the last receive, if that receive left the socket empty.</summary>
+    /// <summary>The number of events before the last receive, if that receive left the socket empty on the poller's thread.</summary>
     private int? _drainedAt;
     private long _bytesInTurn;
     private volatile bool _isDisposed;
@@ -139,12 +139,13 @@ internal sealed class PolledOperations : IThreadPoolWorkItem, IDisposable
     {
         count = 0;
         // EOF can share its event with the data before it.
-        if (events == _drainedAt && !_registration.HasEnded) return false;
+        if (_registration.IsHungUp) _drainedAt = null;
+        if (events == _drainedAt) return false;
         if (buffer.IsEmpty) return _drainedAt is not null || HasInput();
         count = _socket.Receive(buffer, flags, out SocketError error);
         bool hasReceived = RecordTransfer(count, error);
         bool isDrained = !hasReceived || (flags == SocketFlags.None && count > 0 && count < buffer.Length);
-        _drainedAt = isDrained && SocketPoller.SupportsStreams ? events : null;
+        _drainedAt = isDrained && IsOnPoller && SocketPoller.SupportsStreams ? events : null;
         return hasReceived;
     }
 

@@ -22,6 +22,7 @@ public sealed class PolledSocket : IValueTaskSource, IDisposable
 #pragma warning restore CA2213
     private int _state;
     private volatile bool _hasEnded;
+    private volatile bool _isHungUp;
 
     internal PolledSocket(SocketPoller poller, Socket socket, ulong tag, Action? onArrival)
     {
@@ -44,8 +45,11 @@ public sealed class PolledSocket : IValueTaskSource, IDisposable
 
     internal ulong Tag { get; }
 
-    /// <summary>Whether an event has reported EOF or an error. It is set before <c>onArrival</c> is called for that event.</summary>
-    internal bool HasEnded => _hasEnded;
+    /// <summary>
+    /// Whether the latest event reported EOF or an error; set before <c>onArrival</c> is called. Earlier events do not count, because a
+    /// socket also reports a hang-up before it connects.
+    /// </summary>
+    internal bool IsHungUp => _isHungUp;
 
     /// <summary>Completes when <see cref="TryReceive"/> may find data.</summary>
     public ValueTask WaitAsync()
@@ -91,8 +95,9 @@ public sealed class PolledSocket : IValueTaskSource, IDisposable
 
     internal void OnArrival(bool hasEnded)
     {
-        if (hasEnded) _hasEnded = true;
+        _isHungUp = hasEnded;
         _onArrival?.Invoke();
+        if (hasEnded) _hasEnded = true;
         if (Interlocked.Exchange(ref _state, Readable) == Awaited) _arrival.SetResult(true);
         else if (hasEnded && _aborted is { } aborted && IsExhausted())
             ThreadPool.UnsafeQueueUserWorkItem(static source => source.Cancel(), aborted, preferLocal: false);

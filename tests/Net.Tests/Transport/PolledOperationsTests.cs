@@ -81,7 +81,8 @@ public sealed class PolledOperationsTests : IAsyncLifetime, IDisposable
     {
         Stream near = _near.OpenStream();
         byte[] buffer = new byte[8];
-        // The poller reports no event while this test runs on its thread.
+        // The first turn lets the poller report the connection. It reports no further event while this test runs on its thread.
+        await _poller.YieldAsync();
         await _poller.YieldAsync();
         Deliver(1);
         Assert.Equal(1, await near.ReadAsync(buffer));
@@ -116,27 +117,13 @@ public sealed class PolledOperationsTests : IAsyncLifetime, IDisposable
     public async Task Messages_that_are_shorter_or_longer_than_the_buffer_arrive_without_a_further_event()
     {
         (Stream near, Stream far) = (_near.OpenStream(), _far.OpenStream());
-        byte[] buffer = new byte[8];
         for (int round = 0; round < 1000; round++)
         {
             byte[] sent = new byte[1 + (round % 25)];
             new Random(round).NextBytes(sent);
-            Task<byte[]> received = ReceiveAsync(sent.Length, waitsFirst: round % 2 == 0);
+            Task<byte[]> received = ReceiveOnPollerAsync(near, sent.Length, waitsFirst: round % 2 == 0);
             await far.WriteAsync(sent);
             Assert.Equal(sent, await received.WaitAsync(Until.Deadline));
-        }
-
-        async Task<byte[]> ReceiveAsync(int length, bool waitsFirst)
-        {
-            List<byte> received = [];
-            while (received.Count < length)
-            {
-                if (waitsFirst) Assert.Equal(0, await near.ReadAsync(Memory<byte>.Empty));
-                int count = await near.ReadAsync(buffer);
-                received.AddRange(buffer.Take(count));
-            }
-
-            return [.. received];
         }
     }
 
@@ -179,6 +166,20 @@ public sealed class PolledOperationsTests : IAsyncLifetime, IDisposable
         IPEndPoint closed = Loopback.ClosedPort();
         DialResult result = await new TcpDialer().DialOnAsync(_poller, closed, "dc1", ProtocolMode.Raft).AsTask().WaitAsync(Until.Deadline);
         Assert.Equal($"dial tcp {closed}: connect: {SocketErrorText.Describe(SocketError.ConnectionRefused)}", result.Error);
+    }
+
+    private async Task<byte[]> ReceiveOnPollerAsync(Stream stream, int length, bool waitsFirst)
+    {
+        await _poller.EnterAsync();
+        byte[] buffer = new byte[8];
+        List<byte> received = [];
+        while (received.Count < length)
+        {
+            if (waitsFirst) Assert.Equal(0, await stream.ReadAsync(Memory<byte>.Empty).ConfigureAwait(false));
+            received.AddRange(buffer.Take(await stream.ReadAsync(buffer).ConfigureAwait(false)));
+        }
+
+        return [.. received];
     }
 
     /// <summary>Returns the poller on whose thread the operation completes.</summary>
