@@ -2,11 +2,13 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Interop.Tests;
 
-/// <summary>Runs the newest release on a data directory that this binary has created.</summary>
+/// <summary>Runs 0.2.0, the last release without FASTER snapshots, on a data directory that this binary has created.</summary>
 public sealed class DataFormatTests
 {
+    private const string Release = "c8cdda15";
+
     [PeerFact(EarlierVersion.Name)]
-    public async Task Previous_release_rejects_a_new_directory_and_its_snapshots_by_their_version()
+    public async Task Earlier_release_rejects_a_new_directory_and_its_snapshots_by_their_version()
     {
         using Agent agent = await CreateDirectoryAndRollBackAsync(config: null);
         agent.Start();
@@ -19,14 +21,14 @@ public sealed class DataFormatTests
     }
 
     [PeerFact(EarlierVersion.Name)]
-    public async Task Previous_release_opens_a_directory_that_was_created_with_a_cap()
+    public async Task Earlier_release_opens_a_directory_that_was_created_with_a_cap()
     {
-        using Agent agent = await CreateDirectoryAndRollBackAsync($$"""{"max_state_level":{{UpgradeTests.NewestLevel}}}""");
+        using Agent agent = await CreateDirectoryAndRollBackAsync("""{"max_state_level":4}""");
         await agent.RestartAsync();
         Assert.Equal("blue", (await agent.Api.Get("/v1/kv/color?raw")).Text);
     }
 
-    /// <summary>Returns a stopped server that has a Raft snapshot, and whose next start runs the newest release.</summary>
+    /// <summary>Returns a stopped server that has a Raft snapshot, and whose next start runs the earlier release.</summary>
     private static async Task<Agent> CreateDirectoryAndRollBackAsync(string? config)
     {
         Agent agent = await Agent.StartAsync(new AgentOptions { Config = config });
@@ -35,7 +37,7 @@ public sealed class DataFormatTests
             (await agent.Api.Put("/v1/kv/color", "blue")).Expect(200);
             (await agent.Api.Get("/v1/snapshot")).Expect(200);
             await agent.KillAsync();
-            agent.Program = EarlierVersion.GetProgram(UpgradeTests.NewestRelease);
+            agent.Program = EarlierVersion.GetProgram(Release);
             return agent;
         }
         catch

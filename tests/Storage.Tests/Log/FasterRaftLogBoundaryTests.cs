@@ -95,6 +95,21 @@ public sealed class FasterRaftLogBoundaryTests : IDisposable
         }
     }
 
+    [Fact]
+    public Task Only_a_batch_that_completes_a_page_queues_work_on_the_thread_pool() => OwnProcess.RunAsync(static async () =>
+    {
+        using var directory = new TemporaryDirectory();
+        using var log = Open(directory.Path);
+        await SaturatedPool.RunAsync(() =>
+        {
+            var queued = ThreadPool.PendingWorkItemCount;
+            var entries = FillUntil(log, PageSize - Approach);
+            Assert.Equal(queued, ThreadPool.PendingWorkItemCount);
+            Append(log, entries, Approach);
+            Assert.True(ThreadPool.PendingWorkItemCount > queued);
+        });
+    });
+
     /// <returns>False if the batch needs fewer calls, and so succeeded.</returns>
     private bool FailAndContinue(int boundary, int[] sizes, int failingBatch, int calls)
     {
