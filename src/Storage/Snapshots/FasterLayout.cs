@@ -20,7 +20,8 @@ internal static class FasterLayout
     /// <summary>A reader never searches for frames, so no secret salt is needed, and a copy of a snapshot is readable on its own.</summary>
     public const uint Salt = 0;
 
-    public static readonly LogGeometry Geometry = new(PageSize: 256 << 10);
+    /// <summary>The page size is part of the format. Pages are large, because each completed page wakes the thread pool.</summary>
+    public static readonly LogGeometry Geometry = new(PageSize: 1 << 20);
 
     public static bool IsTrailer(ReadOnlySpan<byte> trailer) =>
         LogFrame.TryRead(Salt, trailer[sizeof(int)..], out var frame) && frame.Batch == TrailerBatch;

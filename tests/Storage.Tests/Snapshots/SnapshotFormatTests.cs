@@ -62,12 +62,14 @@ public sealed class SnapshotFormatTests : IDisposable
         Assert.Equal(1, (int)JsonNode.Parse(SnapshotArchive.EncodeMeta(meta))!["Version"]!);
     }
 
-    /// <summary>The sizes put the end of the block, and of the trailer, at every position around the end of the first page.</summary>
+    /// <summary>The sizes put the end of the last block, and of the trailer, at each position around the first page's end.</summary>
     [Fact]
     public void Block_and_trailer_may_end_anywhere_around_a_page_boundary()
     {
-        for (int size = FasterLayout.Geometry.PageSize - 170; size <= FasterLayout.Geometry.PageSize - 80; size++)
-            AssertRoundTrip(LogFixture.Bytes(size, seed: 1));
+        int page = FasterLayout.Geometry.PageSize;
+        int overhead = (int)LogGeometry.FirstAddress + page / BlockStream.BlockSize * (LogGeometry.Overhead + FasterLayout.BlockHeaderSize);
+        byte[] state = LogFixture.Bytes(page, seed: 1);
+        for (int end = -70; end <= 10; end++) AssertRoundTrip(state[..(page - overhead + end)]);
     }
 
     /// <summary>A run of zeros shortens the first block, so that a block of one byte follows at each position around the gap.</summary>
@@ -75,9 +77,9 @@ public sealed class SnapshotFormatTests : IDisposable
     public void Smallest_block_may_start_anywhere_around_a_page_boundary()
     {
         var ends = new HashSet<long>();
-        for (int zeros = 1100; zeros < 1220; zeros++)
+        byte[] state = LogFixture.Bytes(FasterLayout.Geometry.PageSize + 1, seed: 1);
+        for (int zeros = 1180; zeros < 1310; zeros += 2)
         {
-            byte[] state = LogFixture.Bytes(BlockStream.BlockSize + 1, seed: 1);
             state.AsSpan(0, zeros).Clear();
             ends.Add(AssertRoundTrip(state) - FasterLayout.Geometry.PageSize);
         }
@@ -91,7 +93,7 @@ public sealed class SnapshotFormatTests : IDisposable
     public void Damage_in_a_later_page_is_reported_at_its_frame()
     {
         int page = FasterLayout.Geometry.PageSize;
-        AssertRoundTrip(LogFixture.Bytes(3 * BlockStream.BlockSize, seed: 1));
+        AssertRoundTrip(LogFixture.Bytes(3 * page, seed: 1));
         using (var file = File.OpenHandle(LoneFile, access: FileAccess.Write)) RandomAccess.Write(file, new byte[16], 2 * page + 40);
         using var reader = BlockReader.Open(LoneFile);
 
