@@ -14,7 +14,9 @@ public sealed class PooledTaskBuilderTests
         var calls = new ValueTask<int>[gates.Length];
         Allocations.AssertNone(() =>
         {
+#pragma warning disable CA2012 // Each task is consumed once, below.
             for (int i = 0; i < gates.Length; i++) calls[i] = EchoAsync(gates[i], i);
+#pragma warning restore CA2012
             foreach (Gate gate in gates) gate.Open();
             for (int i = 0; i < gates.Length; i++)
             {
