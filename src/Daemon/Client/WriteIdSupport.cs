@@ -26,10 +26,10 @@ internal sealed class WriteIdSupport(OutdatedServers outdated, string datacenter
     /// <summary>Returns whether the servers are known to honor an ID on a write.</summary>
     public bool Covers(IIdentifiedWrite write) => _isAnnounced && IsLocal(write.Datacenter) && IsForwarded;
 
-    /// <summary>Returns whether a server may send a write to the primary datacenter, which removes the ID that an agent has added.</summary>
+    /// <summary>Returns whether a server may send a write to the primary datacenter, which removes the ID that an agent added.</summary>
     public bool MayBeRedirected<TRequest, TReply>(ServiceMethod<TRequest, TReply> method, TRequest request) =>
         method.Redirect is { } redirect
-        && !(_routing is { } routing && redirect(request, routing) is { Error: null } placed && IsLocal(method.GetDatacenter(placed.Value)));
+        && !(_routing is { } routing && redirect(request, routing) is { Error: null } sent && IsLocal(method.GetDatacenter(sent.Value)));
 
     /// <summary>Handles a LAN member event. Does not block.</summary>
     public void OnMemberEvent(MemberEvent memberEvent)
