@@ -73,8 +73,15 @@ public sealed class RenewalTests : IDisposable
             using var http = new HttpClient(CreateHandler(host, ca));
             using var body = new StringContent($"{++written}");
             var url = new Uri($"https://{_cluster.GetAddress(host)}:8501/v1/kv/counter?token={token}");
-            using HttpResponseMessage response = await http.PutAsync(url, body, CancellationToken.None);
-            Assert.Equal((host, "true"), (host, (await response.Content.ReadAsStringAsync(CancellationToken.None)).Trim()));
+            try
+            {
+                using HttpResponseMessage response = await http.PutAsync(url, body, CancellationToken.None);
+                Assert.Equal((host, "true"), (host, (await response.Content.ReadAsStringAsync(CancellationToken.None)).Trim()));
+            }
+            catch (HttpRequestException ex)
+            {
+                throw new InvalidOperationException($"write {written} through {host} failed:\n{_cluster.GetLog(host)}", ex);
+            }
         }
 
         return written;

@@ -65,6 +65,7 @@ internal sealed class RenewingCluster : IDisposable
             start.Environment.Remove(ProgramFile.Variable);
             // Raft timeouts of one second would cause elections on a loaded test machine.
             start.Environment["CONSUL_FAST_PERFORMANCE__RAFT_MULTIPLIER"] = "5";
+            start.Environment["CONSUL_FAST_LIMITS__HTTPS_HANDSHAKE_TIMEOUT"] = "1m";
             if (host[0] == 's') start.Environment["CONSUL_FAST_AUTO_RENEW__LIFETIME"] = Lifetime;
             Process agent = Process.Start(start)!;
             _agents.Add(host, (agent, new ProcessOutput(agent)));
