@@ -8,6 +8,9 @@ internal sealed class Recovery(ILogStore log, ISnapshotStore snapshots, IStateMa
 {
     private const ulong ScanBlock = 256;
 
+    /// <summary>Describes the snapshots that could not be restored.</summary>
+    private readonly List<string> _damages = [];
+
     /// <exception cref="InvalidDataException">No snapshot is readable, or the log does not follow it.</exception>
     public RecoveredState Run()
     {
@@ -50,7 +53,7 @@ internal sealed class Recovery(ILogStore log, ISnapshotStore snapshots, IStateMa
     /// <summary>Restores the newest readable snapshot. Returns null if there are no snapshots.</summary>
     private SnapshotMeta? RestoreNewest()
     {
-        List<string> damages = [.. snapshots.FindDamage()];
+        _damages.AddRange(snapshots.FindDamage());
         foreach (SnapshotMeta snapshot in snapshots.List())
         {
             try
@@ -63,14 +66,14 @@ internal sealed class Recovery(ILogStore log, ISnapshotStore snapshots, IStateMa
             catch (Exception e) when (e is IOException or InvalidDataException)
             {
                 Log.SnapshotUnreadable(logger, snapshot.Id, e.Message);
-                damages.Add($"snapshot {snapshot.Id}: {e.Message}");
+                _damages.Add($"snapshot {snapshot.Id}: {e.Message}");
             }
         }
 
         // With no snapshot, the log may be complete. With a corrupt snapshot, an unknown amount of data is missing.
-        return damages.Count == 0
+        return _damages.Count == 0
             ? null
-            : throw new InvalidDataException($"failed to load any existing snapshots: {string.Join("; ", damages)}");
+            : throw new InvalidDataException($"failed to load any existing snapshots: {string.Join("; ", _damages)}");
     }
 
     private RecoveredState ScanLog(RecoveredState state)
@@ -78,6 +81,7 @@ internal sealed class Recovery(ILogStore log, ISnapshotStore snapshots, IStateMa
         if (log.FirstIndex > state.SnapshotIndex + 1)
         {
             string found = state.SnapshotIndex == 0 ? "holds no snapshot" : $"holds no snapshot after entry {state.SnapshotIndex}";
+            if (_damages.Count > 0) found += $" that is intact: {string.Join("; ", _damages)}";
             throw new InvalidDataException($"the raft log starts at entry {log.FirstIndex}, but {snapshots.Location} {found}");
         }
 

@@ -41,6 +41,7 @@ internal static class BlockStream
     {
         using var file = File.OpenHandle(path);
         var length = RandomAccess.GetLength(file);
+        if (length < MarkSize) return $"{path} ends at byte {length}, before its trailer";
         Span<byte> mark = stackalloc byte[MarkSize];
         RandomAccess.Read(file, mark, 0);
         if (ReadMark(mark) is not { } format)
@@ -50,6 +51,6 @@ internal static class BlockStream
         RandomAccess.Read(file, trailer, length - trailer.Length);
         var isTrailer = format == StateFormat.Flat ? FlatLayout.IsTrailer(trailer) : FasterLayout.IsTrailer(trailer);
         return isTrailer && BinaryPrimitives.ReadInt64LittleEndian(trailer[^sizeof(long)..]) == size
-            ? null : $"{path} has no trailer for {size} bytes at byte {length - trailer.Length}";
+            ? null : $"{path} has no trailer for {size} bytes at byte {length - trailer.Length}, so it is truncated or damaged";
     }
 }

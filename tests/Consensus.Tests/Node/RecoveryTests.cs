@@ -110,6 +110,21 @@ public class RecoveryTests
     }
 
     [Fact]
+    public async Task A_gap_after_an_older_snapshot_names_the_damaged_one()
+    {
+        SingleServer first = await SingleServer.StartAsync();
+        await first.ProposeAsync("one");
+        await first.Node.SnapshotAsync();
+        for (int i = 0; i < 10; i++) await first.ProposeAsync($"p{i}");
+        await first.DisposeAsync();
+        first.Log.TruncateHead(8);
+        first.Snapshots.Unlisted.Add("meta.json: nonsense");
+        await using SingleServer second = new(first.Log.Crash(), first.Snapshots);
+        InvalidDataException e = await Assert.ThrowsAsync<InvalidDataException>(() => second.Node.StartAsync());
+        Assert.Equal("the raft log starts at entry 9, but fakes holds no snapshot after entry 3 that is intact: meta.json: nonsense", e.Message);
+    }
+
+    [Fact]
     public async Task Only_new_voters_can_bootstrap()
     {
         await using SingleServer server = await SingleServer.StartAsync();

@@ -190,7 +190,10 @@ public abstract class FileSnapshotStoreTests : IDisposable
         var warning = Assert.Single(_logger.Messages);
         Assert.Contains(newer.Id, warning, StringComparison.Ordinal);
         Assert.Contains(
-            $"{StateFile(newer)} has no trailer for 5000 bytes at byte {1000 - _trailerSize}", warning, StringComparison.Ordinal);
+            $"{StateFile(newer)} has no trailer for 5000 bytes at byte {1000 - _trailerSize}, so it is truncated", warning, StringComparison.Ordinal);
+
+        await File.WriteAllBytesAsync(StateFile(newer), []);
+        Assert.Contains($"{StateFile(newer)} ends at byte 0", Assert.Single(store.FindDamage()), StringComparison.Ordinal);
     }
 
     [Theory]
