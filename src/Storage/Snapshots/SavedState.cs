@@ -3,8 +3,8 @@ using Consul.Fast.Consensus;
 namespace Consul.Fast.Storage.Snapshots;
 
 /// <summary>
-/// Opens saved state read-only from a snapshot archive, or from the newest snapshot in the data directory of a running or stopped
-/// Consul.Fast or Consul server.
+/// Opens saved state read-only from a snapshot archive, or from the data directory of a running or stopped Consul.Fast or Consul server:
+/// its newest snapshot, or the one whose directory or state file is named.
 /// </summary>
 public static class SavedState
 {
@@ -17,6 +17,9 @@ public static class SavedState
     public static async Task<ReadSnapshot> OpenAsync(string path, string temporaryDirectory, CancellationToken cancellation = default)
     {
         if (Directory.Exists(path)) return OpenDirectory(FindSnapshot(path));
+        string parent = Path.GetDirectoryName(path) ?? "";
+        bool isStateFile = Path.GetFileName(path) is FileSnapshotStore.StateFile or PlainStateFile;
+        if (isStateFile && File.Exists(Path.Combine(parent, FileSnapshotStore.MetaFile))) return OpenDirectory(parent);
         var archive = File.OpenRead(path);
         await using (archive.ConfigureAwait(false))
             return await SnapshotArchive.ReadAsync(archive, temporaryDirectory, cancellation).ConfigureAwait(false);

@@ -33,6 +33,8 @@ public sealed class SnapshotFormatTests : IDisposable
             AssertHolds(meta, state);
             using ReadSnapshot saved = await SavedState.OpenAsync(GetPath(meta, ""), _directory.Path);
             AssertHolds(meta, saved.State);
+            using ReadSnapshot named = await SavedState.OpenAsync(GetPath(meta, "state.lz4"), _directory.Path);
+            AssertHolds(meta, named.State);
         }
     }
 

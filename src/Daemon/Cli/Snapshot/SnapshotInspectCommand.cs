@@ -41,9 +41,8 @@ internal sealed class SnapshotInspectCommand : FlagCommand
         var kv = _kvDetails.Value ? new KvBreakdown((int)Math.Clamp(_kvDepth.Value, 0, int.MaxValue), _kvFilter.Value) : null;
         try
         {
-            await using FileStream archive = File.OpenRead(arguments[0]);
             using ReadSnapshot snapshot =
-                await SnapshotArchive.ReadAsync(archive, PlatformFiles.GetTemporaryDirectory(arguments[0]), context.Cancellation);
+                await SavedState.OpenAsync(arguments[0], PlatformFiles.GetTemporaryDirectory(arguments[0]), context.Cancellation);
             var statistics = new SnapshotStatistics(snapshot.Meta, kv);
             await statistics.ReadAsync(snapshot.State, context.Cancellation);
             if (_format.Value is not ("pretty" or "json"))
