@@ -17,7 +17,8 @@ public sealed class RequestAllocationTests(ITestOutputHelper output) : IDisposab
         """;
 
     private const string Settings = $$"""
-        "acl":{"enabled":true,"default_policy":"deny","tokens":{"master":"{{Root}}","agent":"{{Root}}"} },
+        "acl":{"enabled":true,"default_policy":"deny",
+          "tokens":{"master":"{{Root}}","agent":"{{Root}}","agent_master":"for-joining","default":"for-joining"} },
         "limits":{"http_max_conns_per_client":1000},"telemetry":{"prometheus_retention_time":"1h"}
         """;
 
