@@ -82,7 +82,7 @@ internal sealed class ServerCaller(
             {
                 moves++;
                 retry.NoteAbandoned();
-                request = held.Resume(request, sentAt);
+                request = held.Resume(request, sentAt, isOrderly: true);
                 continue;
             }
 

@@ -37,12 +37,12 @@ internal struct HoldTimer(TimeSpan hold, TimeProvider time, TimeSpan extension =
     /// consistent: lock holders watch their lock with such a query, and must learn of a failure without delay.
     /// </summary>
     /// <param name="sentAt">The timestamp of the interrupted attempt.</param>
-    /// <param name="isPlannedStop">Whether the server stopped in an orderly way, which is no failure.</param>
+    /// <param name="isOrderly">Whether the server stopped in an orderly way, or another replaces it. Neither is a failure.</param>
     /// <returns>The request to retry.</returns>
-    public TRequest Resume<TRequest>(TRequest request, long sentAt, bool isPlannedStop = false)
+    public TRequest Resume<TRequest>(TRequest request, long sentAt, bool isOrderly = false)
     {
         TimeSpan waited = time.GetElapsedTime(sentAt);
-        if (request is QueryRequest { MinQueryIndex: > 0 } read && (isPlannedStop || !read.RequireConsistent))
+        if (request is QueryRequest { MinQueryIndex: > 0 } read && (isOrderly || !read.RequireConsistent))
             _blocked += waited < WaitOf(read) ? waited : WaitOf(read);
         return WithRemainingWait(request, waited);
     }

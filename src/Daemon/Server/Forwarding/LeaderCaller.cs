@@ -58,7 +58,7 @@ internal sealed class LeaderCaller(LeaderRoute route, RpcPool pool, TimeSpan hol
                 {
                     moves++;
                     retry.NoteAbandoned();
-                    request = held.Resume(request, sentAt);
+                    request = held.Resume(request, sentAt, isOrderly: true);
                     continue;
                 }
 
