@@ -143,6 +143,25 @@ public sealed class SilentServerTests
     });
 
     [Fact]
+    public Task Moved_consistent_query_outlasts_a_planned_stop() => VirtualCluster.RunAsync(seed: 0, async cluster =>
+    {
+        ClusterAgent[] servers = await cluster.StartServersAsync(3, Fast);
+        ClusterAgent first = await cluster.AgreeOnLeaderAsync(3);
+        ClusterAgent replica = await cluster.StartClientAsync(servers, "-server", "-read-replica", Fast);
+        await cluster.PutAsync(replica, "a", "before");
+        Task<AgentResponse> query = replica.Api.Get($"/v1/kv/a?raw&consistent&index={(await replica.Api.Get("/v1/kv/a")).Index}");
+        await cluster.Delay(TimeSpan.FromSeconds(20));
+        first.Pause();
+        await cluster.UntilAsync(async () => await cluster.FindLeaderAsync(replica) != first, "an election");
+        await cluster.Delay(TimeSpan.FromSeconds(2));
+        first.Resume();
+        await cluster.Delay(TimeSpan.FromSeconds(15));
+        await (await cluster.FindLeaderAsync(replica)).TerminateAsync();
+        await cluster.PutAsync(replica, "a", "after");
+        Assert.Equal("after", (await query).Expect(200).Text);
+    });
+
+    [Fact]
     public Task Blocking_query_leaves_a_paused_server_when_its_wait_has_ended() => RunAsync(async (cluster, _, server, client) =>
     {
         string index = (await client.Api.Get("/v1/kv/a")).Headers["X-Consul-Index"];
