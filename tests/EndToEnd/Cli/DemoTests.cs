@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
@@ -60,10 +61,10 @@ public sealed class DemoTests
         (await agent.Api.Put("/v1/kv/expiring?ttl=1m", "raises the state level")).Expect(200);
 
         string url = $"http://{agent.HttpAddress}";
-        Assert.Matches(
-            $"(?s)Consul agent running!.*The HTTP API is at {url}\n[^\n]*The web UI is at {url}/ui/\n[^\n]*DNS is at 127.0.0.1:{agent.DnsPort}\n"
-            + $"[^\n]*Try: consul-fast catalog services -http-addr={url}\n",
-            agent.Output.Text);
+        // Background work can log between the hints.
+        string hints = $"(?s)Consul agent running!.*The HTTP API is at {url}\n.*The web UI is at {url}/ui/\n"
+            + $".*DNS is at 127.0.0.1:{agent.DnsPort}\n.*Try: consul-fast catalog services -http-addr={url}\n";
+        Assert.True(Regex.IsMatch(agent.Output.Text, hints), agent.Output.Text);
         // The agent inherits the variables that name the test peers, and warns of them.
         Assert.DoesNotMatch(@"\[(WARN|ERROR)\](?! +agent: environment variable)", agent.Output.Text);
     }
