@@ -51,6 +51,7 @@ public sealed class BlockingCallTests
         [("src/Net/Datagrams/SocketDatagramEndpoint.Receive.cs", Waits)] = "called back when it is complete",
         [("src/Net/Transport/ConnectionReader.cs", Waits)] = "called back when it is complete",
         [("src/Net/Tasks/DetachedTask.cs", Waits)] = "checked to be complete, or called back",
+        [("src/Net/Tasks/TimedWait.cs", Waits)] = "checked to be complete",
         [("src/Net/Http2/Http2Connection.Send.cs", Waits)] = "checked to be complete, or called back",
         [("src/Net/Yamux/YamuxSession.Send.cs", Waits)] = "checked to be complete, or called back",
         [("src/Net/Rpc/Client/RpcClientStream.cs::Send", Waits)] = "checked to be complete",

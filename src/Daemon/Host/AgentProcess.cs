@@ -358,7 +358,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         ILogger logger = _context.Logging.CreateLogger("agent.dns");
         var catalog = new CatalogReader(servers, IsServer ? null : _caches.Cache, () => _tokens.Dns, _context.Metrics, logger)
         {
-            Fallback = IsServer ? null : new OutageFallback(_config, servers, _local.Agent.State, _context.Time, _context.Metrics),
+            Fallback = IsServer ? null : new OutageFallback(_config, servers, _local.Agent.State, _timers, _context.Metrics),
         };
         var responder = new Responder(_config, catalog, VersionToRead, _context.Time, _context.Metrics, logger);
         return new DnsServer(_config, responder, _timers, logger);

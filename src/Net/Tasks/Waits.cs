@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Consul.Fast.Net.Timers;
 
 namespace Consul.Fast.Net.Tasks;
 
@@ -19,4 +20,8 @@ public static class Waits
     public static ConfiguredTaskAwaitable WaitAtMostAsync(this Task task, TimeSpan limit, TimeProvider time, CancellationToken stop) =>
         task.WaitAsync(limit > TimeSpan.Zero && limit < TimerResolution ? TimerResolution : limit, time, stop)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+    /// <summary>Waits for a task, without allocating if it succeeds in time. Consumes the task, which continues after the limit.</summary>
+    public static ValueTask<TimedResult<T>> WaitAtMostAsync<T>(this ValueTask<T> task, TimeSpan limit, TimerWheel timers) =>
+        TimedWait<T>.StartAsync(task, limit, timers);
 }

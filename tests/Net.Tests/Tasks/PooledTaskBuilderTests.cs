@@ -15,7 +15,7 @@ public sealed class PooledTaskBuilderTests
         Allocations.AssertNone(() =>
         {
 #pragma warning disable CA2012 // Each task is consumed once, below.
-            for (int i = 0; i < gates.Length; i++) calls[i] = EchoAsync(gates[i], i);
+            for (int i = 0; i < gates.Length; i++) calls[i] = gates[i].EchoAsync(i);
 #pragma warning restore CA2012
             foreach (Gate gate in gates) gate.Open();
             for (int i = 0; i < gates.Length; i++)
@@ -32,11 +32,11 @@ public sealed class PooledTaskBuilderTests
     public async Task Consumed_task_cannot_read_the_result_of_the_next_call()
     {
         var gate = new Gate();
-        ValueTask<string> first = EchoAsync(gate, "first");
+        ValueTask<string> first = gate.EchoAsync("first");
         Assert.Throws<InvalidOperationException>(() => first.Result);
         gate.Open();
         Assert.Equal("first", await first);
-        ValueTask<string> second = EchoAsync(gate, "second");
+        ValueTask<string> second = gate.EchoAsync("second");
         gate.Open();
         Assert.Throws<InvalidOperationException>(() => first.Result);
         Assert.Equal("second", await second);
@@ -53,7 +53,7 @@ public sealed class PooledTaskBuilderTests
         static WeakReference Call()
         {
             var gate = new Gate();
-            ValueTask<object> call = EchoAsync(gate, new object());
+            ValueTask<object> call = gate.EchoAsync(new object());
             gate.Open();
             return new WeakReference(call.Result);
         }
@@ -81,13 +81,6 @@ public sealed class PooledTaskBuilderTests
             }
         })));
 
-    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
-    private static async ValueTask<T> EchoAsync<T>(Gate gate, T value)
-    {
-        await gate;
-        return value;
-    }
-
     [AsyncMethodBuilder(typeof(PooledTaskBuilder))]
     private static async ValueTask WaitAsync(Gate gate) => await gate;
 
@@ -104,21 +97,5 @@ public sealed class PooledTaskBuilderTests
         s_local.Value = value;
         await Task.Yield();
         return s_local.Value;
-    }
-
-    /// <summary>An awaitable that resumes its caller on the thread that opens it.</summary>
-    private sealed class Gate : INotifyCompletion
-    {
-        private Action? _continuation;
-
-        public bool IsCompleted => false;
-
-        public Gate GetAwaiter() => this;
-
-        public void OnCompleted(Action continuation) => _continuation = continuation;
-
-        public void GetResult() => _continuation = null;
-
-        public void Open() => _continuation!();
     }
 }

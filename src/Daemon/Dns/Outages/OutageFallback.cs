@@ -11,6 +11,7 @@ using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Telemetry;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Net.Tasks;
+using Consul.Fast.Net.Timers;
 
 namespace Consul.Fast.Daemon.Dns.Outages;
 
@@ -18,12 +19,12 @@ namespace Consul.Fast.Daemon.Dns.Outages;
 /// Implements <c>dns_config.stale_if_error</c> on a client agent (RFC 8767): retains the last positive result of each read and token, and
 /// returns it while no server can serve reads. Thread safe.
 /// </summary>
-internal sealed class OutageFallback(AgentConfig config, RpcServices services, LocalState local, TimeProvider time, IMetrics metrics)
+internal sealed class OutageFallback(AgentConfig config, RpcServices services, LocalState local, TimerWheel timers, IMetrics metrics)
 {
     private const long BytesMax = 32 * 1024 * 1024;
 
     private readonly bool _deniesWhenDown = config.Acl is { Enabled: true, DownPolicy: "deny" };
-    private readonly OutageProbe _probe = new(services, config.Node.Datacenter, local.NodeName, time);
+    private readonly OutageProbe _probe = new(services, config.Node.Datacenter, local.NodeName, timers.Time);
     private readonly LocalHealthOverlay _overlay = new(local, config.Node.Datacenter);
 
     /// <summary>Replaced instead of cleared, so that the reads in flight cannot bring a result back.</summary>
@@ -46,7 +47,7 @@ internal sealed class OutageFallback(AgentConfig config, RpcServices services, L
     /// <summary>Counts a response that was built from a last result.</summary>
     public void NoteServed()
     {
-        Volatile.Write(ref _servedAt, time.GetTimestamp());
+        Volatile.Write(ref _servedAt, timers.Time.GetTimestamp());
         Interlocked.Increment(ref _served);
         metrics.IncrCounter("dns.stale_if_error");
     }
@@ -56,7 +57,7 @@ internal sealed class OutageFallback(AgentConfig config, RpcServices services, L
     {
         long served = Volatile.Read(ref _served);
         if (served == 0) yield break;
-        long seconds = (long)time.GetElapsedTime(Volatile.Read(ref _servedAt)).TotalSeconds;
+        long seconds = (long)timers.Time.GetElapsedTime(Volatile.Read(ref _servedAt)).TotalSeconds;
         yield return new StatGroup("dns",
         [
             new("stale_if_error_last", string.Create(CultureInfo.InvariantCulture, $"{seconds}s")),
@@ -71,11 +72,15 @@ internal sealed class OutageFallback(AgentConfig config, RpcServices services, L
     {
         CacheKey key = GetKey(method.Name, request) with { Peer = request.PeerName };
         object? last = Find(key, lookup.Settings.Config);
-        if (last is null || !_probe.PollSilence())
+        if (last is null) return await RefreshAsync(reader, method, request, lookup, key);
+        if (!_probe.PollSilence())
         {
             // The read outlives a lookup that falls back, so that even a late reply replaces the last result.
-            Task<RpcResult<T>> reading = RefreshAsync(reader, method, request, lookup, key);
-            last = last is not null && await DetectOutageAsync(reading, request.Token) ? Find(key, lookup.Settings.Config) : null;
+            (RpcResult<T> prompt, Task<RpcResult<T>>? reading) =
+                await RefreshAsync(reader, method, request, lookup, key).WaitAtMostAsync(OutageProbe.OverdueAfter, timers);
+            if (reading is null && prompt.Error is null) return prompt;
+            reading ??= Task.FromResult(prompt);
+            last = await DetectOutageAsync(reading, request.Token) ? Find(key, lookup.Settings.Config) : null;
             if (last is null) return await reading;
         }
 
@@ -84,28 +89,28 @@ internal sealed class OutageFallback(AgentConfig config, RpcServices services, L
     }
 
     /// <summary>Waits until a read has a server's reply, or the servers turn out to be unavailable. Returns true for the latter.</summary>
-    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
-    private async ValueTask<bool> DetectOutageAsync<T>(Task<RpcResult<T>> reading, string token)
+    /// <param name="reading">A read that is overdue or has failed.</param>
+    private async Task<bool> DetectOutageAsync<T>(Task<RpcResult<T>> reading, string token)
     {
         while (!reading.IsCompleted)
         {
-            await ((Task)reading).WaitAsync(OutageProbe.OverdueAfter, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (reading.IsCompleted) break;
             Task<bool> confirming = _probe.ConfirmOutageAsync(token);
             await Task.WhenAny(reading, confirming);
             if (!reading.IsCompleted && await confirming) return true;
+            await reading.WaitAtMostAsync(OutageProbe.OverdueAfter, timers.Time, CancellationToken.None);
         }
 
         return (await reading).Error is { } error
             && (OutageProbe.ProvesOutage(error) || (OutageProbe.SuggestsOutage(error) && await _probe.ConfirmOutageAsync(token)));
     }
 
-    private async Task<RpcResult<T>> RefreshAsync<TRequest, T>(
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
+    private async ValueTask<RpcResult<T>> RefreshAsync<TRequest, T>(
         CatalogReader reader, ServiceMethod<TRequest, T> method, TRequest request, DnsLookup lookup, CacheKey key)
         where TRequest : QueryRequest
     {
         LastResultTable table = _table;
-        long readAt = time.GetTimestamp();
+        long readAt = timers.Time.GetTimestamp();
         RpcResult<T> result = await reader.QueryServersAsync(method, request, lookup);
         if (result.Error is null) _probe.NoteReply();
         if (result.Error is { } error)
@@ -131,7 +136,7 @@ internal sealed class OutageFallback(AgentConfig config, RpcServices services, L
     private object? Find(in CacheKey key, DnsConfig dns)
     {
         if (_table.Find(key) is not { } last) return null;
-        TimeSpan age = time.GetElapsedTime(last.ReadAt);
+        TimeSpan age = timers.Time.GetElapsedTime(last.ReadAt);
         return age <= dns.StaleIfError && age + last.Lag <= dns.MaxStale ? last.Value : null;
     }
 

@@ -28,7 +28,7 @@ public sealed class OutageFallbackTests : IMethodBinder, IDisposable
     };
 
     private readonly FakeTimeProvider _time = new();
-    private readonly TimerWheel _timers = new(new FakeTimeProvider());
+    private readonly TimerWheel _timers;
     private readonly LocalState _local;
     private Responder _responder;
     private CheckServiceNode[] _rows = [Instance(1), Instance(2)];
@@ -42,6 +42,7 @@ public sealed class OutageFallbackTests : IMethodBinder, IDisposable
 
     public OutageFallbackTests()
     {
+        _timers = new TimerWheel(_time);
         _local = new LocalState(new LocalStateOptions("n1", TimeSpan.Zero), _timers);
         _local.AddService(Instance(1).Service, "", [new HealthCheck { CheckId = "c", ServiceId = "web", Status = CheckStatus.Passing }]);
         _responder = CreateResponder(new AgentConfig { Dns = s_enabled });
@@ -217,7 +218,7 @@ public sealed class OutageFallbackTests : IMethodBinder, IDisposable
         var services = new RpcServices(this, null!);
         var catalog = new CatalogReader(services, null, () => _token, NoMetrics.Instance, NullLogger.Instance)
         {
-            Fallback = new OutageFallback(config, services, _local, _time, NoMetrics.Instance),
+            Fallback = new OutageFallback(config, services, _local, _timers, NoMetrics.Instance),
         };
         return new Responder(config, catalog, static _ => 0, _time, NoMetrics.Instance, NullLogger.Instance);
     }
