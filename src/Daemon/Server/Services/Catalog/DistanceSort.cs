@@ -19,7 +19,10 @@ internal static class DistanceSort
     {
         if (source.Node.Length == 0 || source.Datacenter != datacenter || rows.Count == 0) return rows;
         IReadOnlyList<Coordinate> from = state.NodeCoordinates(source.Node, null).Value;
-        return from.Count == 0 ? rows : Sort(rows, getNode, node => Measure(from, node, state), out _);
+        return from.Count == 0 ? rows : Sort(rows, getNode, MeasureFrom(from, state), out _);
+
+        // A lambda in the outer method would allocate its closure for unsorted reads too.
+        static Func<string, double> MeasureFrom(IReadOnlyList<Coordinate> from, ClusterState state) => node => Measure(from, node, state);
     }
 
     /// <summary>Sorts rows by their node's distance. The sort is stable.</summary>
