@@ -32,12 +32,13 @@ public sealed class CheckTlsTests : IDisposable
     [Fact]
     public async Task Certificate_must_match_the_server_name_of_the_check()
     {
-        string trusted = Path.Combine(Leftovers.NewFolder("authority"), "ca.pem");
+        string folder = Leftovers.NewFolder("authority"), trusted = Path.Combine(folder, "ca.pem");
         File.WriteAllText(trusted, _ca.Pem);
         string https = $"\"http\":\"https://{_listener.LocalEndpoint}/\",\"interval\":\"1s\"";
         using Agent agent = await Agent.StartAsync(new AgentOptions
         {
-            Environment = new() { ["SSL_CERT_FILE"] = trusted },
+            // The first run would otherwise also load all of the host's CAs.
+            Environment = new() { ["SSL_CERT_FILE"] = trusted, ["SSL_CERT_DIR"] = folder },
             Config = $$$"""
                 {"checks":[{"id":"named","name":"a",{{{https}}},"tls_server_name":"web.test"},
                     {"id":"misnamed","name":"b",{{{https}}},"tls_server_name":"other.test"},
@@ -47,13 +48,22 @@ public sealed class CheckTlsTests : IDisposable
         });
         await Until.True(async () => (await Check(agent, "named")).Status == "passing", "the named one passes");
         await Until.True(async () => (await Check(agent, "careless")).Status == "passing", "the careless one passes");
-        await Until.True(async () => (await Check(agent, "misnamed")).Output.Length > 0, "the misnamed one has run");
-        await Until.True(async () => (await Check(agent, "unnamed")).Output.Length > 0, "the unnamed one has run");
-        string error = $"Get \"https://{_listener.LocalEndpoint}/\": x509: ";
-        Assert.Equal(error + "certificate is valid for web.test, not other.test", (await Check(agent, "misnamed")).Output);
-        Assert.Equal(
-            error + "cannot validate certificate for 127.0.0.1 because it doesn't contain any IP SANs",
-            (await Check(agent, "unnamed")).Output);
+        await ExpectRejectionAsync(agent, "misnamed", "certificate is valid for web.test, not other.test");
+        await ExpectRejectionAsync(agent, "unnamed", "cannot validate certificate for 127.0.0.1 because it doesn't contain any IP SANs");
+    }
+
+    /// <summary>Waits for a check's certificate error. On a loaded machine, an earlier run can time out, but none may pass.</summary>
+    private Task ExpectRejectionAsync(Agent agent, string id, string reason)
+    {
+        string expected = $"Get \"https://{_listener.LocalEndpoint}/\": x509: {reason}", output = "";
+        return Until.True(
+            async () =>
+            {
+                (string status, output) = await Check(agent, id);
+                Assert.Equal("critical", status);
+                return output == expected;
+            },
+            () => $"the output '{expected}' instead of '{output}'");
     }
 
     private static async Task<(string Status, string Output)> Check(Agent agent, string id)
