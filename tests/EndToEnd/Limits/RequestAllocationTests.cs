@@ -1,11 +1,16 @@
 using System.Globalization;
+using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
+using Consul.Fast.Net.Tests.Tls;
 using Consul.Fast.Tests.Harness;
 using Xunit.Abstractions;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Checks the bytes that three servers and a client agent with ACLs allocate per request, against <c>perf/baselines</c>.</summary>
+/// <summary>
+/// Checks the bytes that three servers and a client agent allocate per request, against <c>perf/baselines</c>. As after <c>init</c>, they
+/// use TLS, ACLs and <c>stale_if_error</c>.
+/// </summary>
 public sealed class RequestAllocationTests(ITestOutputHelper output) : IDisposable
 {
     private const string Root = "11111111-1111-4111-8111-111111111111";
@@ -19,7 +24,8 @@ public sealed class RequestAllocationTests(ITestOutputHelper output) : IDisposab
     private const string Settings = $$"""
         "acl":{"enabled":true,"default_policy":"deny",
           "tokens":{"master":"{{Root}}","agent":"{{Root}}","agent_master":"for-joining","default":"for-joining"} },
-        "limits":{"http_max_conns_per_client":1000},"telemetry":{"prometheus_retention_time":"1h"}
+        "limits":{"http_max_conns_per_client":1000},"telemetry":{"prometheus_retention_time":"1h"},"dns_config":{"stale_if_error":"24h"},
+        "verify_incoming_rpc":true,"verify_outgoing":true,"verify_server_hostname":true
         """;
 
     private readonly Cluster _cluster = new();
@@ -35,8 +41,14 @@ public sealed class RequestAllocationTests(ITestOutputHelper output) : IDisposab
     [Trait("LinuxOnly", "needs the fast path's socket threads")]
     public async Task Requests_stay_within_their_allocation_baselines()
     {
-        Agent[] servers = await _cluster.ServersAsync(3, Settings);
-        Agent client = await _cluster.ClientAsync("c1", Settings, AgentOptions.RelaxedGossipFlag, $"-retry-join={servers[0].LanAddress}");
+        using var ca = new TestCa();
+        using X509Certificate2 certificate = ca.Server();
+        using var files = TlsFiles.With(ca, certificate);
+        string settings = $"""
+            "ca_file":"{files.Path("ca.pem")}","cert_file":"{files.Path("cert.pem")}","key_file":"{files.Path("key.pem")}",{Settings}
+            """;
+        Agent[] servers = await _cluster.ServersAsync(3, settings);
+        Agent client = await _cluster.ClientAsync("c1", settings, AgentOptions.RelaxedGossipFlag, $"-retry-join={servers[0].LanAddress}");
         _agents = [.. servers, client];
         Agent leader = (await Cluster.LeaderAsync(servers[0], servers))!;
         (string token, string session) = await FillAsync(client.Api);
