@@ -90,7 +90,7 @@ public sealed class RemedyMessageTests : IDisposable
     [InlineData(403, "Permission denied", false, "Restoring requires a token that has acl:write")]
     [InlineData(StubAgent.Broken, "", false, "Restoring requires a token that has acl:write")]
     [InlineData(StubAgent.Broken, "", true, "")]
-    [InlineData(500, "failed to decompress snapshot: EOF", true, "Nothing was restored. Check the file with")]
+    [InlineData(500, "failed to decompress snapshot: EOF", true, "Nothing was restored. Check the file with \"snapshot verify\". It must be an archive")]
     public async Task Rejected_restore_names_the_fix(int status, string body, bool isAllowed, string hint)
     {
         string file = Path.Combine(_folder, "backup.snap");

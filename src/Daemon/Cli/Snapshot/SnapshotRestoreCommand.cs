@@ -10,6 +10,9 @@ internal sealed class SnapshotRestoreCommand() : ClientCommand(ClientFlagSets.Se
     private const string TokenHint = "Restoring requires a token that has acl:write in the running cluster, not in the snapshot. "
         + "Pass it with -token or CONSUL_HTTP_TOKEN.";
 
+    private const string FileHint = "Nothing was restored. Check the file with \"snapshot verify\". "
+        + "It must be an archive, as \"snapshot save\" writes it, not a state file from a data directory.";
+
     private static readonly TimeSpan s_authorizeTimeout = TimeSpan.FromSeconds(10);
 
     public override string Name => "snapshot restore";
@@ -58,7 +61,7 @@ internal sealed class SnapshotRestoreCommand() : ClientCommand(ClientFlagSets.Se
         // An agent closes the connection a few seconds after it has denied a request, so a long upload never receives the denial.
         if (status == 0 && await IsDeniedAsync(client)) return $"{RpcErrors.PermissionDenied} ({error})\n{TokenHint}";
         if (RpcErrors.IsAclDenied(error)) return $"{error}\n{TokenHint}";
-        return IsUnreadableSnapshot(error) ? $"{error}\nNothing was restored. Check the file with \"snapshot verify\"." : error;
+        return IsUnreadableSnapshot(error) ? $"{error}\n{FileHint}" : error;
     }
 
     private static async Task<bool> IsDeniedAsync(ConsulClient client)
