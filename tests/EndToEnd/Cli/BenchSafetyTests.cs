@@ -25,14 +25,21 @@ public sealed class BenchSafetyTests
     }
 
     [Fact]
+    [Trait("LinuxOnly", "needs the open file limit")]
+    public async Task Run_that_would_exhaust_the_open_files_does_not_start()
+    {
+        using Agent agent = await Agent.StartRegisteredAsync();
+        string[] words = ["--nofile=400", ProgramFile.FullPath, "bench", $"-http-addr={agent.HttpAddress}", "-work=dns", "-connections=400"];
+        Assert.Contains("the open file limit is 400", (await CommandResult.Create(words, program: "prlimit")).Error);
+    }
+
+    [Fact]
     public async Task Run_that_would_exhaust_a_limit_does_not_start()
     {
         using Agent agent = await Agent.StartRegisteredAsync(new AgentOptions { Config = """{"limits":{"http_max_conns_per_client":50}}""" });
 
         Assert.EndsWith("http_max_conns_per_client, or lower -connections to 40\n", await FailAsync(agent, "-connections=41"));
         Assert.EndsWith("rpc_max_conns_per_client, or lower -connections to 90\n", await FailAsync(agent, "-work=clients", "-connections=91"));
-        string[] words = ["--nofile=400", ProgramFile.FullPath, "bench", $"-http-addr={agent.HttpAddress}", "-work=dns", "-connections=400"];
-        Assert.Contains("the open file limit is 400", (await CommandResult.Create(words, program: "prlimit")).Error);
 
         TcpClient[] others = [.. Enumerable.Range(0, 20).Select(static _ => new TcpClient())];
         try

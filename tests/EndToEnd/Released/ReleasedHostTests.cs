@@ -9,6 +9,7 @@ public sealed class ReleasedHostTests
     private const string StoredGossipPort = "-serf-lan-port=8301";
 
     [Fact]
+    [Trait("LinuxOnly", "needs the boot ID")]
     public async Task Client_restores_its_check_results_and_finds_its_last_server()
     {
         using IDisposable claim = await StoredAddresses.ClaimAsync("restart");
