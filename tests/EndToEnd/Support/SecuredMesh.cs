@@ -25,7 +25,7 @@ public sealed class SecuredMesh : IAsyncLifetime, IDisposable
             "c1", _cluster.TrustFlag, $"-encrypt={ClosedCluster.GossipKey}", $"-retry-join={Server.LanAddress}", "-retry-interval=1s",
             $"-server-port={Server.ServerPort}", $"-grpc-tls-port={GrpcPort}", "-hcl=auto_encrypt { tls = true } tls { grpc { use_auto_cert = true } }",
             "-hcl=telemetry { prometheus_retention_time = \"1h\" }",
-            $$"""-hcl=acl { enabled = true default_policy = "deny" token_ttl = "1s" tokens { agent = "{{Manager[6..]}}" } }""");
+            $$"""-hcl=acl { enabled = true default_policy = "deny" token_ttl = "1s" policy_ttl = "1s" tokens { agent = "{{Manager[6..]}}" } }""");
         await ClosedCluster.WritesAsync(Client.Api, Client.Output);
         _trust.CustomTrustStore.ImportFromPem((await Server.Api.Get("/v1/connect/ca/roots")).Json.GetProperty("Roots")[0].GetProperty("RootCert").GetString());
     }
