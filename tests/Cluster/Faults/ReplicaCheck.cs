@@ -5,9 +5,11 @@ namespace Consul.Fast.Cluster.Tests.Faults;
 /// <summary>Checks after each round that all servers converge on the same state, at the level that the operator chose.</summary>
 internal static class ReplicaCheck
 {
+    private const string Keys = "kv/?recurse&stale";
+
     private static readonly string[] s_listings =
     [
-        "kv/?recurse&stale", "session/list?stale", "catalog/nodes?stale", $"catalog/node/{Deployment.ExternalNode}?stale",
+        Keys, "session/list?stale", "catalog/nodes?stale", $"catalog/node/{Deployment.ExternalNode}?stale",
         "health/state/any?stale", "acl/tokens?stale", "acl/policies?stale", "query?stale", "connect/ca/roots?stale",
         "config/api-gateway?stale", "config/bound-api-gateway?stale", "config/http-route?stale",
     ];
@@ -26,6 +28,8 @@ internal static class ReplicaCheck
     {
         ApiResponse[] responses =
             await Task.WhenAll(round.Deployment.Servers.Select(server => round.Api.SendAsync(server, ApiRequest.Get(listing))));
+        // A first round can end with all of its keys deleted. Each workload checks that its own keys are not lost.
+        if (listing == Keys && responses.All(static response => response.Status == 404)) return true;
         return responses.All(response => response.IsOk && response.Body.AsSpan().SequenceEqual(responses[0].Body));
     }
 }
