@@ -37,6 +37,7 @@ internal sealed class Snapshot : IAsyncDisposable
     private readonly ITimer _timer;
     private LamportTimes _clocks;
     private LamportTimes _writtenClocks;
+    private bool _hasRecordedPeer;
     private bool _hasLeft;
     private volatile bool _isBroken;
     private bool _isClosed;
@@ -74,9 +75,18 @@ internal sealed class Snapshot : IAsyncDisposable
     public static Snapshot Open(string path, bool rejoinAfterLeave, ILogger logger, TimeProvider? time = null) =>
         new(path, rejoinAfterLeave, logger, time ?? TimeProvider.System);
 
+    /// <summary>Records a member. The first peer is written at once, because a node that crashes without one cannot rejoin.</summary>
     public void Alive(string name, IPEndPoint address)
     {
-        lock (_noteGate) Note(_content.SetAlive(name, address));
+        lock (_noteGate)
+        {
+            Note(_content.SetAlive(name, address));
+            // One of the members is the local node.
+            if (_hasRecordedPeer || _content.Alive.Count < 2) return;
+            _hasRecordedPeer = true;
+        }
+
+        _write.Request();
     }
 
     public void NotAlive(string name)

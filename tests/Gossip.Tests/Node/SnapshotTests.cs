@@ -59,6 +59,19 @@ public sealed class SnapshotTests : IDisposable
     }
 
     [Fact]
+    public async Task Only_the_first_peer_is_written_before_the_interval_ends()
+    {
+        await using Snapshot snapshot = Open();
+        foreach (string name in (string[])["local", "first", "second"])
+        {
+            snapshot.Alive(name, s_a);
+            await snapshot.WaitForWritesAsync();
+        }
+
+        Assert.Equal("alive: local 10.0.0.1:7946\nalive: first 10.0.0.1:7946\n", Text);
+    }
+
+    [Fact]
     public async Task After_leave_only_clocks_are_written_and_members_are_forgotten()
     {
         await using (Snapshot first = Open())
