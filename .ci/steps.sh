@@ -72,7 +72,7 @@ run_tests() {
     status=${PIPESTATUS[0]}
     counts=$(sed -nE 's/^(Passed|Failed|Skipped)! +- Failed: +([0-9]+), Passed: +([0-9]+), Skipped: +([0-9]+),.*/\2 \3 \4/p' "$log" \
         | awk '{ failed += $1; passed += $2; skipped += $3; runs++ } END { print failed + 0, passed + 0, runs + 0, skipped + 0 }')
-    grep -qE '^  Failed ' "$log" && failures+=$'\n'$(grep -E -A 20 '^  Failed ' "$log" | cut -c 1-300)
+    grep -qE '^  Failed ' "$log" && failures+=$'\n'$(grep -E -A 40 '^  Failed ' "$log" | cut -c 1-300)
     rm -f "$log"
     set -- $counts
     failed=$((failed + $1))

@@ -135,6 +135,7 @@ internal sealed class Agent : IDisposable
         // These variables belong to the harness and are not agent settings.
         start.Environment.Remove(ProgramFile.Variable);
         start.Environment.Remove(Http2Lane.Variable);
+        foreach (string name in start.Environment.Keys.Where(IsPeerVariable).ToArray()) start.Environment.Remove(name);
         foreach ((string name, string value) in _options.Environment) start.Environment[name] = value;
         _process?.Dispose();
         _process = Process.Start(start)!;
@@ -154,6 +155,11 @@ internal sealed class Agent : IDisposable
             throw new InvalidOperationException($"{ex.Message}\n{Output.Text}", ex);
         }
     }
+
+    /// <summary>Waits until the Serf snapshot lists a member, through which the agent can rejoin after a crash.</summary>
+    public Task WaitForSavedMember(string member) => Until.True(
+        () => File.ReadAllText(Path.Combine(DataDir, "serf", "local.snapshot")).Contains($"alive: {member} ", StringComparison.Ordinal),
+        $"{member} in the Serf snapshot of {Name}");
 
     public void Send(int signal) => Signal.Send(ProcessId, signal);
 
@@ -199,6 +205,8 @@ internal sealed class Agent : IDisposable
             // Something is still mounted or being written there; the sweep at the end of the run removes it.
         }
     }
+
+    private static bool IsPeerVariable(string name) => name.StartsWith("CONSUL_FAST_PEER_", StringComparison.Ordinal);
 
     private string[] Arguments()
     {
