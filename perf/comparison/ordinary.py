@@ -1,5 +1,6 @@
 """The production datacenter far below saturation, where requests arrive alone and share no batch, system call or thread wake-up."""
 import argparse
+import collections
 import contextlib
 import dataclasses
 import pathlib
@@ -48,14 +49,14 @@ class Usage:
     outcome: Outcome
 
 
-def count_wakeups(agents: Sequence[Agent]) -> int:
-    """Returns how often the agents' threads have waited for something. Threads that have ended are not included."""
-    total = 0
+def count_wakeups(agents: Sequence[Agent]) -> collections.Counter[str]:
+    """Returns how often each of the agents' threads has waited, by thread ID. A sum would decrease whenever a thread exits."""
+    counts: collections.Counter[str] = collections.Counter()
     for agent in agents:
         for status in pathlib.Path(f"/proc/{agent.pid}/task").glob("*/status"):
             with contextlib.suppress(FileNotFoundError, ProcessLookupError):
-                total += int(re.findall(r"^voluntary_ctxt_switches:\s*(\d+)", status.read_text(), re.M)[0])
-    return total
+                counts[status.parent.name] = int(re.findall(r"^voluntary_ctxt_switches:\s*(\d+)", status.read_text(), re.M)[0])
+    return counts
 
 
 class Product:
@@ -76,7 +77,7 @@ class Product:
         outcome = self._sender.run(flows, seconds)
         time.sleep(max(0.0, begin + seconds - time.monotonic()))
         elapsed = time.monotonic() - begin
-        return Usage((total_cpu(self.agents) - cpu) / elapsed, (count_wakeups(self.agents) - wakeups) / elapsed, outcome)
+        return Usage((total_cpu(self.agents) - cpu) / elapsed, (count_wakeups(self.agents) - wakeups).total() / elapsed, outcome)
 
 
 def _take_turns(products: Sequence[Product], flows: Sequence[Flow], options: argparse.Namespace) -> list[Usage]:
