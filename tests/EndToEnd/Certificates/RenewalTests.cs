@@ -37,8 +37,9 @@ public sealed class RenewalTests : IDisposable
         await stop.CancelAsync();
         Assert.Equal($"{await writing}", (await _cluster.RunAsync(["kv", "get", "counter"], "s2")).Trim());
 
-        // The certificate of c2 has expired and its CA is retired. The restarted agents must open new connections.
-        using (X509Certificate2 old = _cluster.ReadCertificate("c2")) Assert.True(old.NotAfter < DateTime.Now);
+        using X509Certificate2 old = _cluster.ReadCertificate("c2");
+        await _cluster.WaitAsync(() => old.NotAfter < DateTime.Now, "the certificate of c2 to expire");
+        // Its CA is also retired. The restarted agents must open new connections.
         _cluster.Kill("s3", "c1");
         _cluster.Start("s3", "c1", "c2");
         await _cluster.WaitForWritesAsync("s3", "c1", "c2");
