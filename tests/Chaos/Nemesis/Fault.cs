@@ -31,11 +31,11 @@ internal sealed record Fault(
         OnEach("kill", Reach.Minority, static server => server.KillAsync(), static server => server.Start()),
         OnEach("terminate", Reach.Minority, static server => server.TerminateAsync(), static server => server.Start()),
         OnEach("pause", Reach.Minority, static server => server.Pause(), static server => server.Continue()),
-        OnEach("fill the disk of", Reach.Minority, static server => server.Disk.Fill(), static server => server.Disk.Free()),
+        OnStarted("fill the disk of", Reach.Minority, static server => server.Disk.Fill(), static server => server.Disk.Free()),
         OnEach("stall the disk of", Reach.Minority, static server => server.Disk.Stall(), static server => server.Disk.Resume()),
         OnSyncs("fail the syncs of", Reach.Minority, "*"),
         OnSyncs("fail the snapshot syncs of", Reach.Minority, SyncFaults.SnapshotFiles),
-        OnEach("take the files of", Reach.Minority, static server => server.TakeFiles(), static server => server.GiveFiles()),
+        OnStarted("take the files of", Reach.Minority, static server => server.TakeFiles(), static server => server.GiveFiles()),
         new("send oversized requests to", Reach.Minority, static (_, victims) => Done(victims, static server => server.Oversized.Begin()),
             static (_, victims) => Task.WhenAll(victims.Select(static server => server.Oversized.EndAsync()))),
         OnLinks("cut off", Reach.Minority, static (cluster, victims) => cluster.CutOff([.. victims])),
@@ -47,7 +47,7 @@ internal sealed record Fault(
         OnEach("kill most:", Reach.Majority, static server => server.KillAsync(), static server => server.Start()),
         OnEach("pause most:", Reach.Majority, static server => server.Pause(), static server => server.Continue()),
         OnEach("stall the disks of most:", Reach.Majority, static server => server.Disk.Stall(), static server => server.Disk.Resume()),
-        OnEach("fill the disks of most:", Reach.Majority, static server => server.Disk.Fill(), static server => server.Disk.Free()),
+        OnStarted("fill the disks of most:", Reach.Majority, static server => server.Disk.Fill(), static server => server.Disk.Free()),
         OnSyncs("fail the syncs of most:", Reach.Majority, "*"),
         OnLinks("separate all:", Reach.All, static (cluster, _) => Separate(cluster)),
         OnEach("kill all:", Reach.All, static server => server.KillAsync(), static server => server.Start()),
@@ -62,8 +62,19 @@ internal sealed record Fault(
         (_, victims) => Task.WhenAll(victims.Select(begin)),
         (_, victims) => Task.WhenAll(victims.Select(server => Done(end, server))));
 
+    /// <summary>A fault that a running server must survive, but that may make a starting server exit with an error.</summary>
+    private static Fault OnStarted(string name, Reach reach, Action<LabServer> begin, Action<LabServer> end) => OnEach(
+        name,
+        reach,
+        async Task (LabServer server) =>
+        {
+            await Until.True(async () => (await server.Http.Get("/v1/agent/members")).Response is not null, $"{server.Name} has started");
+            begin(server);
+        },
+        end);
+
     private static Fault OnSyncs(string name, Reach reach, string pattern) =>
-        OnEach(name, reach, server => server.SyncFaults.Fail(pattern), static server => server.SyncFaults.Heal());
+        OnStarted(name, reach, server => server.SyncFaults.Fail(pattern), static server => server.SyncFaults.Heal());
 
     private static Fault OnLinks(string name, Reach reach, Action<LabCluster, IReadOnlyList<LabServer>> begin) => new(
         name,
