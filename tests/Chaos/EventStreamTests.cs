@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using System.Text.Json;
 using Consul.Fast.Chaos.Tests.Checks;
 using Consul.Fast.Chaos.Tests.Lab;
@@ -139,7 +140,7 @@ public sealed class EventStreamTests(ITestOutputHelper output)
                     Connections++;
                     while (await stream.ReadBlockAsync().WaitAsync(stop) is { } next) Record(next);
                 }
-                catch (Exception ex) when (ex is HttpRequestException or IOException or OperationCanceledException)
+                catch (Exception ex) when (ex is HttpRequestException or SocketException or IOException or OperationCanceledException)
                 {
                     await Task.Delay(50, CancellationToken.None);
                 }

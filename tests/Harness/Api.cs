@@ -49,9 +49,17 @@ internal sealed class Api : IDisposable
         var options = new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true };
         if (!Uri.TryCreate(_root + path, options, out Uri? address)) throw new ArgumentException($"Not an address: {_root}{path}", nameof(path));
         using var request = new HttpRequestMessage(method, address) { Content = content, Version = _version };
-        using HttpResponseMessage response = await _http.SendAsync(request);
-        Assert.Equal(_version, response.Version);
-        return await AgentResponse.Read(response);
+        try
+        {
+            using HttpResponseMessage response = await _http.SendAsync(request);
+            Assert.Equal(_version, response.Version);
+            return await AgentResponse.Read(response);
+        }
+        catch (SocketException ex)
+        {
+            // HttpClient does not wrap the error of a connection that is reset just after it was established.
+            throw new HttpRequestException(HttpRequestError.ConnectionError, ex.Message, ex);
+        }
     }
 
     /// <summary>Returns true if the agent responds and knows a leader.</summary>

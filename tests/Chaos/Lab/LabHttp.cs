@@ -52,7 +52,7 @@ internal sealed class LabHttp : IDisposable
             bool rejected = ex.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionRefused };
             return new Reply(rejected ? ReplyKind.NotSent : ReplyKind.Lost, null, ex.Message);
         }
-        catch (Exception ex) when (ex is OperationCanceledException or IOException)
+        catch (Exception ex) when (ex is OperationCanceledException or IOException or SocketException)
         {
             return new Reply(ReplyKind.Lost, null, ex.Message);
         }

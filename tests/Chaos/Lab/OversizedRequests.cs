@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 
 namespace Consul.Fast.Chaos.Tests.Lab;
 
@@ -45,7 +46,7 @@ internal sealed class OversizedRequests(string address) : IDisposable
                 await RejectedAsync(http, "/v1/catalog/register", new ByteArrayContent(body, 0, RegistrationBytes), chunked: false, stop);
                 await Task.Delay(s_pace, stop);
             }
-            catch (Exception ex) when (ex is HttpRequestException or OperationCanceledException)
+            catch (Exception ex) when (ex is HttpRequestException or SocketException or OperationCanceledException)
             {
                 // The server is down or closed the connection during the upload, or the fault has ended.
             }
