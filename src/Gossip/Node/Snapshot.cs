@@ -75,7 +75,7 @@ internal sealed class Snapshot : IAsyncDisposable
     public static Snapshot Open(string path, bool rejoinAfterLeave, ILogger logger, TimeProvider? time = null) =>
         new(path, rejoinAfterLeave, logger, time ?? TimeProvider.System);
 
-    /// <summary>Records a member. The first peer is written at once, because a node that crashes without one cannot rejoin.</summary>
+    /// <summary>Records a member. The first peer is written immediately: a node that crashes without one cannot rejoin.</summary>
     public void Alive(string name, IPEndPoint address)
     {
         lock (_noteGate)
