@@ -157,9 +157,9 @@ internal sealed class Agent : IDisposable
     }
 
     /// <summary>Waits until the Serf snapshot lists a member, through which the agent can rejoin after a crash.</summary>
-    public Task WaitForSavedMember(string member) => Until.True(
-        () => File.ReadAllText(Path.Combine(DataDir, "serf", "local.snapshot")).Contains($"alive: {member} ", StringComparison.Ordinal),
-        $"{member} in the Serf snapshot of {Name}");
+    public Task WaitForSavedMember(Agent member) => Until.True(
+        () => File.ReadLines(Path.Combine(DataDir, "serf", "local.snapshot")).Contains($"alive: {member.Name} {member.LanAddress}"),
+        $"{member.Name} in the Serf snapshot of {Name}");
 
     public void Send(int signal) => Signal.Send(ProcessId, signal);
 

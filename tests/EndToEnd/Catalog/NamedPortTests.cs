@@ -58,7 +58,7 @@ public sealed class NamedPortTests
         AgentResponse streamed = await client.Api.Get("/v1/health/service/web?index=1");
         Assert.Contains("""{"Name":"Metrics","Port":9090,"Default":false}""", streamed.Text, StringComparison.Ordinal);
 
-        await client.WaitForSavedMember("s1");
+        await client.WaitForSavedMember(server);
         foreach (Agent agent in (Agent[])[server, client])
         {
             await agent.KillAsync();

@@ -64,7 +64,7 @@ public sealed class ClusterTests : IDisposable
         Agent server = await _cluster.ServerAsync("s1");
         Agent client = await _cluster.JoinedClientAsync("c1", server);
         await Cluster.Health(server, "c1", "passing");
-        await client.WaitForSavedMember("s1");
+        await client.WaitForSavedMember(server);
         await client.KillAsync();
         await Cluster.Sees(server, "c1", status: 4);
         client.Start();

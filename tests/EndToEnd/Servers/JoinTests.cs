@@ -117,7 +117,7 @@ public sealed class JoinTests
         await Until.True(() => client.Output.Contains("Consul agent running!"), "the end of the start");
         Assert.Equal(0, (await client.Run("join", $"127.0.0.1:{Text(server.LanPort)}")).Exit);
         await UntilKnows(server, "the client among the server's members", "c1", "n1");
-        await client.WaitForSavedMember("n1");
+        await client.WaitForSavedMember(server);
         if (crashes) await client.KillAsync();
         else Assert.Equal(new CommandResult(0, "Graceful leave complete\n", ""), await client.Run("leave"));
         await client.WaitForExit();
