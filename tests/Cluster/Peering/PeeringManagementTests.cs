@@ -132,6 +132,35 @@ public sealed class PeeringManagementTests
     });
 
     [Theory]
+    [InlineData(false, 300, false)]
+    [InlineData(true, 6, false)]
+    [InlineData(true, 8, true)]
+    public Task Dialer_that_missed_a_rotation_needs_a_new_token_after_a_week(bool missesRotation, int daysDown, bool needsToken) =>
+        VirtualCluster.RunAsync(1, async cluster =>
+        {
+            PeeredServer east = await PeeredServer.StartAsync(cluster, "east"), west = await PeeredServer.StartAsync(cluster, "west");
+            (await west.EstablishAsync(await east.GenerateTokenAsync())).Expect(200);
+            await cluster.SettleAsync();
+            if (missesRotation) await west.Agent.KillAsync();
+            await east.RotateCaAsync();
+            await cluster.Delay(TimeSpan.FromSeconds(5));
+            if (!missesRotation) await west.Agent.KillAsync();
+            cluster.Skip(TimeSpan.FromDays(daysDown));
+            await west.Agent.StartAsync();
+
+            if (needsToken)
+            {
+                await UntilHealthAsync("\"NeedsNewToken\":true");
+                (await west.EstablishAsync(await east.GenerateTokenAsync())).Expect(200);
+            }
+
+            await UntilHealthAsync("\"State\":\"ACTIVE\"");
+
+            Task UntilHealthAsync(string text) =>
+                cluster.UntilAsync(async () => (await west.Api.Get(HealthPath)).Text.Contains(text, StringComparison.Ordinal), text);
+        });
+
+    [Theory]
     [InlineData("-hcl=connect { enabled = false }", "connect.enabled must be set to true")]
     [InlineData("-hcl=ports { grpc_tls = -1 }", "TLS for gRPC must be enabled")]
     [InlineData("-hcl=max_state_level = 2", "cluster peerings need")]

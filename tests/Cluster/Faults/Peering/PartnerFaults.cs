@@ -6,6 +6,8 @@ namespace Consul.Fast.Cluster.Tests.Faults.Peering;
 /// <summary>The faults of the partner cluster, which happen during those of the primary datacenter.</summary>
 internal sealed class PartnerFaults(Round round, PeeredCluster partner)
 {
+    private readonly DateTimeOffset _start = round.Cluster.Time.GetUtcNow();
+
     /// <summary>
     /// Always replaces the leader. Also rotates the CA and restores a snapshot: at random, or if the other cluster loses writes.
     /// </summary>
@@ -54,6 +56,9 @@ internal sealed class PartnerFaults(Round round, PeeredCluster partner)
     {
         // Only an operator replaces a root that was created under a wrong clock.
         if (round.Injects<StepClocks>()) return;
+        // A dialer that misses a rotation and stays down until the cross-signed certificate has expired needs a new token.
+        if (round.Injects<LongDowntime>())
+            await round.UntilAsync(() => round.Cluster.Time.GetUtcNow() > _start.AddDays(1), "the days of the downtime have passed");
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var configuration = new { Provider = "consul", Config = new { PrivateKey = key.ExportECPrivateKeyPem() } };
         await partner.RetryAsync(ApiRequest.PutJson("connect/ca/configuration", configuration));
