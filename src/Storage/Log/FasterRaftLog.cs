@@ -96,7 +96,7 @@ public sealed class FasterRaftLog : ILogStore
             var geometry = new LogGeometry(options.PageSize);
             var scanned = LogScanner.Scan(files, geometry, salt, mark);
             WarnOfLosses(files, scanned, logger);
-            Prepare(files, scanned, mark);
+            Prepare(directory, files, scanned, mark);
             return new FasterRaftLog(files, geometry, salt, scanned, mark, options, logger);
         }
         catch
@@ -119,16 +119,23 @@ public sealed class FasterRaftLog : ILogStore
     }
 
     /// <summary>Prepares the log's tail for the next batch. The steps are ordered so that a crash at any point is safe.</summary>
-    private static void Prepare(SegmentFiles files, ScannedLog scanned, DurableMark mark)
+    private static void Prepare(string directory, SegmentFiles files, ScannedLog scanned, DurableMark mark)
     {
         var tail = scanned.Tail;
-        files.Reserve(tail.Address);
-        // If the last batch's sync failed, the batch may exist only in the page cache, where a second sync would skip it.
-        files.Rewrite(scanned.LastBatchAddress, tail.Address);
-        files.SyncFound();
-        // The last batch is not marked until another follows.
-        mark.Start(Math.Max(mark.Batch, tail.Batch == 0 ? 0 : tail.Batch - 1), (int)(tail.Address / files.Size));
-        files.DeleteAbove(tail.Address);
+        try
+        {
+            files.Reserve(tail.Address);
+            // If the last batch's sync failed, the batch may exist only in the page cache, where a second sync would skip it.
+            files.Rewrite(scanned.LastBatchAddress, tail.Address);
+            files.SyncFound();
+            // The last batch is not marked until another follows.
+            mark.Start(Math.Max(mark.Batch, tail.Batch == 0 ? 0 : tail.Batch - 1), (int)(tail.Address / files.Size));
+            files.DeleteAbove(tail.Address);
+        }
+        catch (IOException ex)
+        {
+            throw new IOException($"cannot write the raft log in {directory}: {ex.Message}", ex) { HResult = ex.HResult };
+        }
     }
 
     public void Append(ReadOnlySpan<LogEntry> entries)

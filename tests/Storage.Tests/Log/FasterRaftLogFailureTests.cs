@@ -77,6 +77,19 @@ public sealed class FasterRaftLogFailureTests : IDisposable
     }
 
     [Fact]
+    public void Disk_error_at_opening_names_the_directory_and_loses_nothing()
+    {
+        using (var log = Open(_directory.Path)) log.AppendAndSync(Entry(1));
+        for (var calls = 0; calls < 5; calls++)
+        {
+            var failure = Assert.Throws<IOException>(() => Open(_directory.Path, new FaultyIo { CallsUntilFailure = calls }));
+            Assert.Equal($"cannot write the raft log in {_directory.Path}: {failure.InnerException!.Message}", failure.Message);
+        }
+        using var reopened = Open(_directory.Path);
+        AssertHolds(reopened, Entry(1));
+    }
+
+    [Fact]
     public void Syncs_fail_while_the_disk_fails_and_succeed_after_it_recovers()
     {
         var io = new FaultyIo();
