@@ -199,7 +199,8 @@ public sealed class TestAgent : IDisposable, IAsyncDisposable
             bool isHidden = Token is null && (response.IsSuccessStatusCode ? deniesByDefault : (int)response.StatusCode == 403);
             return isHidden ? null : $"reading its node's checks returned status {(int)response.StatusCode}: {body.Trim()}";
         }
-        catch (Exception ex) when (ex is HttpRequestException or TaskCanceledException && !cancellation.IsCancellationRequested)
+        catch (Exception ex)
+            when (ex is HttpRequestException or SocketException or TaskCanceledException && !cancellation.IsCancellationRequested)
         {
             return ex.Message;
         }

@@ -130,6 +130,14 @@ public sealed class ConnectionTests : IDisposable
     }
 
     [Fact]
+    public async Task Connection_that_is_reset_immediately_is_an_agent_error()
+    {
+        await using var server = new ResettingServer();
+        for (int i = 0; i < ResettingServer.Attempts; i++)
+            await Assert.ThrowsAsync<ConsulAgentException>(() => GetLeaderAsync(new() { Address = $"{server.EndPoint}" }));
+    }
+
+    [Fact]
     public async Task Tls_verifies_the_agent_and_presents_the_client_certificate()
     {
         string ca = CreateCertificates("cas", "agent"), otherCa = CreateCertificates("others", "other");

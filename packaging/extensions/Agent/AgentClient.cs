@@ -1,4 +1,5 @@
 using System.Net.Http.Headers;
+using System.Net.Sockets;
 using System.Text;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
@@ -82,7 +83,7 @@ internal sealed class AgentClient : IDisposable
                 IsTimeout = true,
             };
         }
-        catch (Exception ex) when (ex is HttpRequestException or IOException)
+        catch (Exception ex) when (ex is HttpRequestException or IOException or SocketException)
         {
             cancellation.ThrowIfCancellationRequested();
             string cause = DescribeCause(ex), redacted = Redact(cause, token);

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using System.Text.Json;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
@@ -103,7 +104,8 @@ internal sealed class ServiceRegistrar(
                 if (ex.Message != lastCause) logger.RegistrationFailed(_service?.Id ?? name, ex.Message);
                 // The agent may have lost the instance, whatever the error says.
                 (isRegistered, lastCause) = (false, ex.Message);
-                TimeSpan backoff = ex.InnerException is HttpRequestException ? s_reconnectInterval : Backoff.GetDelay(++failures);
+                TimeSpan backoff = ex.InnerException is HttpRequestException or SocketException
+                    ? s_reconnectInterval : Backoff.GetDelay(++failures);
                 if (backoff < delay) delay = backoff;
             }
 

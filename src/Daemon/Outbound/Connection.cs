@@ -94,7 +94,7 @@ internal sealed class Connection : IDisposable
         try
         {
             Socket socket = await Dialer.ConnectAsync(host, port, dialling).ConfigureAwait(false);
-            return new Connection(socket, $"tcp {socket.LocalEndPoint}->{socket.RemoteEndPoint}");
+            return new Connection(socket, $"tcp {socket.LocalEndPoint}->{Dialer.GetRemoteEndPoint(socket)}");
         }
         catch (DialException ex) when (route.Proxy is not null)
         {

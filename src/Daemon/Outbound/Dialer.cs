@@ -79,6 +79,22 @@ internal static class Dialer
     }
 
     /// <summary>
+    /// Returns the peer's address. If the peer has already reset the connection, closes the socket and throws <see cref="DialException"/>.
+    /// </summary>
+    public static IPEndPoint GetRemoteEndPoint(Socket socket)
+    {
+        try
+        {
+            return (IPEndPoint)socket.RemoteEndPoint!;
+        }
+        catch (SocketException error)
+        {
+            socket.Dispose();
+            throw new DialException($"dial tcp: {Describe(SocketError.ConnectionReset)}", error);
+        }
+    }
+
+    /// <summary>
     /// Splits <c>host:port</c> or <c>[v6]:port</c>; the port may be a service name. Returns false and an error message on failure.
     /// </summary>
     public static bool TrySplit(string target, out string host, out int port, out string error)

@@ -71,7 +71,7 @@ internal sealed class BenchAgent
         if (!AgentAddress.TryRead(target.Client.Settings, out AgentAddress address, out _) || address.SocketPath is not null) return null;
         Uri uri = address.GetUri("/");
         using Socket socket = await Dialer.ConnectAsync(address.Dialled(uri.Host, uri.Port).Host, uri.Port, target.Interrupted);
-        IPAddress remote = ((IPEndPoint)socket.RemoteEndPoint!).Address;
+        IPAddress remote = Dialer.GetRemoteEndPoint(socket).Address;
         return remote.IsIPv4MappedToIPv6 ? remote.MapToIPv4() : remote;
     }
 }

@@ -218,6 +218,11 @@ internal sealed class ConsulClient : IDisposable
         {
             throw new HttpRequestException(HandshakeTimeout);
         }
+        catch (SocketException)
+        {
+            // HttpClient does not wrap the error if a new connection is reset before it has read the peer's address.
+            throw new HttpRequestException(Dialer.Describe(SocketError.ConnectionReset));
+        }
     }
 
     private HttpRequestMessage Request(HttpMethod method, string path, QueryText query, HttpContent? body)
