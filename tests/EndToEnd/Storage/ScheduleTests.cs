@@ -9,7 +9,8 @@ public sealed class ScheduleTests
     [Fact]
     public async Task Snapshots_are_saved_verified_and_pruned_and_failures_are_reported()
     {
-        string backups = Path.Combine(Leftovers.NewFolder("backups"), "consul");
+        string volume = Path.Combine(Leftovers.NewFolder("mounts"), "volume"), backups = Path.Combine(volume, "consul");
+        Directory.CreateSymbolicLink(volume, Leftovers.NewFolder("backups"));
         using Agent agent = await Agent.StartAsync(new AgentOptions
         {
             Config = $$"""
@@ -27,8 +28,9 @@ public sealed class ScheduleTests
         Assert.True(verified.Exit == 0, verified.Error);
         Assert.DoesNotContain("[ERROR]", agent.Output.Text, StringComparison.Ordinal);
 
-        Directory.Delete(backups, recursive: true);
-        await File.WriteAllTextAsync(backups, "in the way");
+        // The agent keeps writing to the directory, so a file replaces the link in one step.
+        await File.WriteAllTextAsync(volume + ".new", "in the way");
+        File.Move(volume + ".new", volume, overwrite: true);
         await Until.True(() => agent.Output.Contains("[ERROR] agent.server: scheduled snapshot failed"), "the failure is logged");
         await Until.True(
             async () => (await agent.Api.Get("/v1/agent/metrics?format=prometheus")).Text.Split('\n')
