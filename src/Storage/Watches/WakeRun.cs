@@ -5,7 +5,8 @@ namespace Consul.Fast.Storage.Watches;
 /// <summary>
 /// Resumes the queries woken by one change. Runs on the thread pool, because the queries write whole responses, which must not happen on
 /// the thread that applies the log. Queries resume in batches, so responses on one connection are sent together, and the run yields to
-/// other work between batches.
+/// other work between batches. A batch takes one query at a time, and schedules the next batch first, so another thread resumes the
+/// queries behind a slow one.
 /// </summary>
 internal sealed class WakeRun(List<Waiter> woken) : IThreadPoolWorkItem
 {
@@ -13,29 +14,17 @@ internal sealed class WakeRun(List<Waiter> woken) : IThreadPoolWorkItem
 
     private int _taken;
 
-    public void Start()
-    {
-        for (int i = Math.Min(Environment.ProcessorCount, woken.Count); i > 0; i--)
-            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
-    }
+    public void Schedule() => ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
 
     void IThreadPoolWorkItem.Execute()
     {
-        while (RunBatch())
-        {
-            if (ThreadPool.PendingWorkItemCount == 0) continue;
-            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
-            return;
-        }
-    }
-
-    /// <returns>Whether more waiters remain.</returns>
-    private bool RunBatch()
-    {
-        int size = Math.Clamp(woken.Count / Environment.ProcessorCount, 1, BatchMax);
-        int end = Interlocked.Add(ref _taken, size);
         using WorkBatch batch = WorkBatch.Begin();
-        for (int i = end - size; i < Math.Min(end, woken.Count); i++) woken[i].Execute();
-        return end < woken.Count;
+        for (int count = 0; count < BatchMax; count++)
+        {
+            int taken = Interlocked.Increment(ref _taken);
+            if (taken > woken.Count) return;
+            if (count == 0 && taken < woken.Count) Schedule();
+            woken[taken - 1].Execute();
+        }
     }
 }

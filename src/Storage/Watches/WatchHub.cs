@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Net.Timers;
 
 namespace Consul.Fast.Storage.Watches;
@@ -13,8 +15,8 @@ public sealed class WatchHub(TimerWheel timers)
     private readonly Lock _gate = new();
     private readonly TopicIndex[] _tables = [.. Enumerable.Range(0, TableCount).Select(static _ => new TopicIndex())];
     private readonly List<TopicList> _matches = [];
+    private readonly RecentChanges _recent = new();
     private int _sleeping;
-    private ulong _publishedVersion;
     private ulong _publishedIndex;
 
     public TimerWheel Timers => timers;
@@ -23,9 +25,9 @@ public sealed class WatchHub(TimerWheel timers)
     public int Sleeping => Volatile.Read(ref _sleeping);
 
     /// <summary>
-    /// Waits until something in <paramref name="watches"/> changes after state version <paramref name="seenVersion"/>. Completes
-    /// immediately if a newer state has already been published, so no change is missed. The set may be reused as soon as the call returns.
-    /// The result must be awaited exactly once.
+    /// Waits until something in <paramref name="watches"/> changes after state version <paramref name="seenVersion"/>, which includes
+    /// the changes that have already been published. The caller resumes on the thread pool, so its loop never holds up a batch of woken
+    /// queries. The set may be reused as soon as the call returns. The result must be awaited exactly once.
     /// </summary>
     public ValueTask<WakeReason> WaitAsync(WatchSet watches, ulong seenVersion, TimeSpan timeout, CancellationToken cancellation) =>
         WaitAsync(watches, seenVersion, timeout, progress: null, cancellation);
@@ -39,7 +41,7 @@ public sealed class WatchHub(TimerWheel timers)
         progress?.UnchangedThrough = 0;
         lock (_gate)
         {
-            if (_publishedVersion > seenVersion) return ValueTask.FromResult(WakeReason.Changed);
+            if (_recent.MayAffect(watches, seenVersion)) return ReportMissedChangeAsync(cancellation);
             foreach (WatchSet.Topic topic in watches.Topics)
                 _tables[(int)topic.Table].Subscribe(watches.GetKey(topic), topic.IsPrefix, waiter);
             _sleeping++;
@@ -60,7 +62,7 @@ public sealed class WatchHub(TimerWheel timers)
         List<Waiter>? woken = null;
         lock (_gate)
         {
-            _publishedVersion = version;
+            _recent.Add(changes, version);
             for (int i = 0; i < changes.Count && _sleeping > 0; i++)
             {
                 Change change = changes.Changes[i];
@@ -80,7 +82,8 @@ public sealed class WatchHub(TimerWheel timers)
         List<Waiter>? woken;
         lock (_gate)
         {
-            (_publishedVersion, _publishedIndex) = (version, 0);
+            _recent.Reset(version);
+            _publishedIndex = 0;
             woken = WakeAll(WakeReason.Abandoned);
         }
 
@@ -108,6 +111,13 @@ public sealed class WatchHub(TimerWheel timers)
     }
 
     internal void CancelDeadline(Waiter waiter) => timers.Cancel(waiter);
+
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
+    private static async ValueTask<WakeReason> ReportMissedChangeAsync(CancellationToken cancellation)
+    {
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        return cancellation.IsCancellationRequested ? WakeReason.Cancelled : WakeReason.Changed;
+    }
 
     private List<Waiter>? WakeAll(WakeReason reason)
     {
@@ -140,7 +150,7 @@ public sealed class WatchHub(TimerWheel timers)
 
     private static void Complete(List<Waiter>? woken)
     {
-        if (woken is not null) new WakeRun(woken).Start();
+        if (woken is not null) new WakeRun(woken).Schedule();
     }
 }
 

@@ -68,6 +68,54 @@ public sealed class WatchHubTests : IDisposable
     }
 
     [Fact]
+    public void Unrelated_change_between_reading_and_waiting_does_not_repeat_the_query()
+    {
+        ulong seen = _version;
+        Publish("b");
+        var watches = new WatchSet();
+        watches.AddKey(WatchTable.Kv, Bytes("a"));
+        _ = _hub.WaitAsync(watches, seen, Long, default).AsTask();
+        Assert.Equal(1, _hub.Sleeping);
+    }
+
+    [Fact]
+    public async Task Query_that_keeps_missing_changes_ends_with_its_caller()
+    {
+        using var leaving = new CancellationTokenSource();
+        var watches = new WatchSet();
+        watches.AddKey(WatchTable.Kv, Bytes("a"));
+        Task following = FollowAsync();
+        Publish("a");
+        await following.WaitAsync(Deadline);
+
+        async Task FollowAsync()
+        {
+            ulong seen = _version;
+            await _hub.WaitAsync(watches, seen, Long, leaving.Token).ConfigureAwait(false);
+            Assert.Equal(WakeReason.Changed, await _hub.WaitAsync(watches, seen, Long, leaving.Token).ConfigureAwait(false));
+            await leaving.CancelAsync().ConfigureAwait(false);
+            Assert.Equal(WakeReason.Cancelled, await _hub.WaitAsync(watches, seen, Long, leaving.Token).ConfigureAwait(false));
+        }
+    }
+
+    [Fact]
+    public async Task Query_that_does_not_return_holds_up_no_other()
+    {
+        using var others = new CountdownEvent(200);
+        var watches = new WatchSet();
+        watches.AddKey(WatchTable.Kv, Bytes("k"));
+        Task<bool>[] queries = [.. Enumerable.Range(0, others.InitialCount + 1).Select(async position =>
+        {
+            await _hub.WaitAsync(watches, _version, Long, default).ConfigureAwait(false);
+            return position == 0 ? others.Wait(Until.Deadline) : others.Signal();
+        })];
+
+        Publish("k");
+
+        Assert.True((await Task.WhenAll(queries))[0]);
+    }
+
+    [Fact]
     public async Task Timeout_ends_the_wait_and_leaves_nothing_behind()
     {
         var watches = new WatchSet();
