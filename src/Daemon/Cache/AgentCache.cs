@@ -198,7 +198,8 @@ internal sealed class AgentCache(
             if (isLost && !Core.IsShutDown) continue;
             if (reply.Error is not null) return OnError(entry, demand, reply);
             // An index that went backwards is also a change: the servers have restored a snapshot.
-            if (!type.Rules.Blocks || demand.MinIndex == 0 || reply.Meta.Index > demand.MinIndex || reply.Meta.Index < known)
+            ulong index = Math.Max(reply.Meta.Index, 1);
+            if (!type.Rules.Blocks || demand.MinIndex == 0 || index > demand.MinIndex || index < known)
             {
                 return new CacheResult<TReply>(reply, IsHit: false, default);
             }

@@ -115,6 +115,7 @@ internal sealed class CachedReply<TRequest, TReply> : CacheEntry
         lock (_cache.Gate)
         {
             bool wasDropped = IsEnded;
+            if (reply.Error is null && Rules.Blocks) Pace(reply.Meta.Index);
             continues = reply.Error is null
                 ? _cache.Core.Succeeded(this, notModified ? null : new CachedResult(reply), reply.Meta.Index, bytes, _cache.Now, chance)
                 : CacheCore.Failed(this, isRejected || isRemoved, _cache.Now, chance);
@@ -129,6 +130,13 @@ internal sealed class CachedReply<TRequest, TReply> : CacheEntry
         else if (!Stopping.IsCancellationRequested) Metrics.NoteFailed(isRejected);
         ended.SetResult(end);
         return continues && !Stopping.IsCancellationRequested;
+    }
+
+    /// <summary>A waiting request skips the backoff, so only this limits the fetches that return without blocking.</summary>
+    private void Pace(ulong index)
+    {
+        if (index == 0) _loop.Throttle();
+        else _loop.Pace(hasChanged: index != Index);
     }
 
     /// <summary>The outcome of a fetch.</summary>

@@ -41,11 +41,11 @@ internal sealed class AgentCaches : IDisposable
 
         if (!config.Server.UseStreamingBackend) return;
         ILogger logger = context.Logging.CreateLogger("agent.rpcclient.health");
-        IViewFeed feed = new QueryFeed(services);
+        IViewFeed feed = new QueryFeed(services, context.Time);
         if (client is not null)
         {
             var streams = new ServerStreams(client.Servers, client.Dialer, context.Time, context.Metrics, logger);
-            feed = new SubscriptionFeed(streams, new QueryFeed(services) { IsOver = () => !streams.AreWithoutStreams });
+            feed = new SubscriptionFeed(streams, new QueryFeed(services, context.Time) { IsOver = () => !streams.AreWithoutStreams });
             _streams = streams;
         }
 

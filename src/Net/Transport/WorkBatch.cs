@@ -13,6 +13,9 @@ public readonly ref struct WorkBatch
 
     private WorkBatch(State state) => _state = state;
 
+    /// <summary>Whether this thread has an open batch.</summary>
+    public static bool IsOpen => _ofThread is { Depth: > 0 };
+
     /// <summary>Opens a batch on this thread. Disposing it ends the batch.</summary>
     public static WorkBatch Begin()
     {

@@ -70,19 +70,20 @@ internal static partial class BlockingRoutes
         /v1/acl/list
         """;
 
-    private static readonly string[] s_skipped =
+    /// <summary>A request for each of the other routes. Their indexes follow other rules.</summary>
+    public static readonly string[] Unwatched =
     [
         // The fault run checks that streams deliver every commit.
-        "/v1/stream/kv/*", "/v1/stream/health/service/*",
+        "/v1/stream/kv/x?recurse", "/v1/stream/health/service/x", "/v1/kv/x?recurse&changes",
         // The index deliberately covers the rules, but not their totals.
         "/v1/operator/kv-history",
         // The agent serves these from its own state, with a hash or an index of its own.
-        "/v1/event/list", "/v1/agent/service/*", "/v1/agent/connect/ca/leaf/*",
+        "/v1/event/list", "/v1/agent/service/x", "/v1/agent/connect/ca/leaf/x",
     ];
 
     private static IEnumerable<string[]> Lines => Watched.Split('\n').Select(static line => line.Split(' '));
 
-    /// <summary>Returns the documented routes that are neither watched nor skipped.</summary>
+    /// <summary>Returns the documented routes that are in neither list.</summary>
     public static string[] FindUnlisted()
     {
         using var api = JsonDocument.Parse(File.ReadAllText(Path.Combine(Checkout.Root(), "docs/reference/openapi.json")));
@@ -92,7 +93,8 @@ internal static partial class BlockingRoutes
             .. api.RootElement.GetProperty("paths").EnumerateObject()
                 .Where(static path => path.Value.TryGetProperty("get", out JsonElement get) && get.TryGetProperty("parameters", out JsonElement all)
                     && IndexParameter().IsMatch(all.GetRawText()))
-                .Select(static path => Generalize(path.Name)).Except(listed).Except(s_skipped),
+                .Select(static path => Generalize(path.Name)).Except(listed)
+                .Except(Unwatched.Select(static target => target.Split('?')[0].Replace("/x", "/*", StringComparison.Ordinal))),
         ];
     }
 

@@ -77,6 +77,21 @@ public sealed class AgentCacheTests : IDisposable
         Assert.Equal((20UL, TimeSpan.FromMinutes(10)), (refresh.Request.MinQueryIndex, refresh.Request.MaxQueryTime));
     }
 
+    [Theory]
+    [InlineData(0UL, 1)]
+    [InlineData(5UL, 5)]
+    public async Task Waiting_request_does_not_hurry_fetches_that_return_without_blocking(ulong index, int immediateFetches)
+    {
+        Task<CacheResult<IReadOnlyList<ServiceTags>>> waiting = GetAsync(Request(index: 5));
+        for (int i = 0; i < immediateFetches; i++) (await _catalog.NextAsync()).Respond(index, "web");
+        // One timer is the request's, and the other delays the fetch.
+        await Until.True(() => _time.PendingTimers == 2);
+        Assert.Equal(0, _catalog.Waiting);
+        _time.Advance(TimeSpan.FromSeconds(1));
+        (await _catalog.NextAsync()).Respond(6, "db");
+        Assert.Equal(6UL, (await waiting.WaitAsync(Timeout)).Result.Meta.Index);
+    }
+
     [Fact]
     public async Task Change_wakes_blocking_queries()
     {

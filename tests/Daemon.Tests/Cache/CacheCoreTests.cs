@@ -89,17 +89,18 @@ public sealed class CacheCoreTests
     }
 
     [Fact]
-    public void Server_that_does_not_block_is_polled_with_backoff()
+    public void Result_without_an_index_is_refreshed_only_while_a_request_waits()
     {
-        Entry entry = Fetched(s_refreshed, index: 0);
+        Entry entry = Fetched(s_refreshed, index: 5);
+        _core.SetWaiting(entry, isWaiting: true);
+        Begin(entry);
+        Assert.True(_core.Succeeded(entry, "a", 0, 10, _now, 0));
         Assert.Equal(1UL, entry.Index);
-        for (int i = 0; i < 3; i++)
-        {
-            Begin(entry);
-            Assert.True(_core.Succeeded(entry, "a", 0, 10, _now, 0));
-        }
 
-        Assert.Equal(TimeSpan.FromSeconds(2), CacheCore.TimeToFetch(entry, _now));
+        _core.SetWaiting(entry, isWaiting: false);
+        Begin(entry);
+        Assert.False(_core.Succeeded(entry, "a", 0, 10, _now, 0));
+        Assert.Equal((0, 0L), (_core.Count, _core.Bytes));
     }
 
     [Fact]

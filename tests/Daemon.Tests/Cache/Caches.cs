@@ -13,7 +13,7 @@ namespace Consul.Fast.Daemon.Tests.Cache;
 /// <summary>Creates caches for tests.</summary>
 internal static class Caches
 {
-    /// <summary>The caller must dispose the cache, or it keeps refreshing its entries, without a delay if a stub does not block.</summary>
+    /// <summary>The caller must dispose the cache, or it keeps refreshing its entries.</summary>
     public static AgentCache Create(
         RpcServices services, TimeProvider? time = null, CacheLimits? limits = null, IMetrics? metrics = null,
         DeliveryAuthorizer? authorizer = null) => new(

@@ -17,7 +17,7 @@ public sealed class QueryFeedTests
     {
         int calls = 0;
         RpcServices services = new MethodTable().Serve(HealthMethods.ServiceNodes, RespondAsync).AsServices();
-        using var views = new ServiceViews(new QueryFeed(services), DeliveryAuthorizer.Open, Caches.Contacts(), "dc1", TimeProvider.System, NullLogger.Instance);
+        using var views = new ServiceViews(new QueryFeed(services, TimeProvider.System), DeliveryAuthorizer.Open, Caches.Contacts(), "dc1", TimeProvider.System, NullLogger.Instance);
         using var stop = new CancellationTokenSource();
         var view = new ServiceView(views, ViewKey.Create(new ServiceSpecificRequest { ServiceName = "web" }, "dc1"));
         Task<FeedEnd> following = views.Feed.FollowAsync(view, stop.Token);

@@ -38,7 +38,7 @@ public sealed partial class RecordedCacheTests : IAsyncLifetime, IDisposable
     public RecordedCacheTests()
     {
         _cache = Caches.Create(_servers.Services, _time);
-        _views = new ServiceViews(new QueryFeed(_servers.Services), DeliveryAuthorizer.Open, Caches.Contacts(), "dc1", _time, NullLogger.Instance);
+        _views = new ServiceViews(new QueryFeed(_servers.Services, _time), DeliveryAuthorizer.Open, Caches.Contacts(), "dc1", _time, NullLogger.Instance);
     }
 
     public async Task InitializeAsync() => _agent = await HttpTestServer.StartAsync(

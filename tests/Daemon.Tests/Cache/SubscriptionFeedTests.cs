@@ -38,7 +38,7 @@ public sealed class SubscriptionFeedTests : IDisposable
         _servers.Add(new RpcServerAddress("dc1", "s1", (IPEndPoint)_listener.LocalEndpoint, 2));
         _streams = new ServerStreams(_servers, new TcpDialer(), TimeProvider.System, NoMetrics.Instance, NullLogger.Instance);
         RpcServices services = new MethodTable().Serve(HealthMethods.ServiceNodes, QueryAsync).AsServices();
-        var feed = new SubscriptionFeed(_streams, new QueryFeed(services));
+        var feed = new SubscriptionFeed(_streams, new QueryFeed(services, TimeProvider.System));
         _views = new ServiceViews(feed, DeliveryAuthorizer.Open, Caches.Contacts(), "dc1", TimeProvider.System, NullLogger.Instance);
     }
 

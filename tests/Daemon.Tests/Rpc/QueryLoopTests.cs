@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Daemon.Tests.Rpc;
 
@@ -67,6 +68,45 @@ public sealed class QueryLoopTests : IDisposable
         next = loop.NextAsync().AsTask();
         await _stop.CancelAsync();
         Assert.False(await next.WaitAsync(Until.Deadline));
+    }
+
+    [Fact]
+    public async Task Fourth_early_result_in_a_row_throttles_the_loop_until_a_change()
+    {
+        var loop = new QueryLoop(s_backoff, _time, _stop.Token);
+        for (int i = 0; i < 4; i++)
+        {
+            Assert.True(loop.NextAsync().AsTask().IsCompleted);
+            loop.Pace(hasChanged: false);
+        }
+
+        Task<bool> next = loop.NextAsync().AsTask();
+        loop.SkipDelay();
+        Assert.Equal(1, _time.PendingTimers);
+        _time.Advance(s_second);
+        Assert.True(await next.WaitAsync(Until.Deadline));
+        loop.Pace(hasChanged: true);
+        Assert.True(await loop.NextAsync().AsTask().WaitAsync(Until.Deadline));
+    }
+
+    [Fact]
+    public async Task Next_query_starts_outside_the_batch_that_woke_the_last()
+    {
+        var loop = new QueryLoop(s_backoff, _time, _stop.Token);
+        bool? isInBatch = null;
+        await Task.Run(() =>
+        {
+            using WorkBatch batch = WorkBatch.Begin();
+            return loop.FollowAsync(RecordAsync, static _ => default, _reported.Add);
+        }).WaitAsync(Until.Deadline);
+        Assert.False(isInBatch);
+
+        ValueTask<RpcResult<string?>> RecordAsync(ulong index)
+        {
+            isInBatch = WorkBatch.IsOpen;
+            _stop.Cancel();
+            return new(Result(index + 1));
+        }
     }
 
     [Fact]

@@ -136,7 +136,7 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
             bool isNew = present!.ModifyIndex > request.MinIndex;
             if (isNew || left <= TimeSpan.Zero || request.Cancellation.IsCancellationRequested) return present;
             if (roots.Error is not null) await time.SleepAsync(s_errorBackoff, request.Cancellation);
-            seen = roots.Error is null ? roots.Meta.Index : 0;
+            seen = roots.Error is null ? Math.Max(roots.Meta.Index, 1) : 0;
             delay = due - now < left ? due - now : left;
             delay = TimeSpan.FromTicks(Math.Clamp(delay.Ticks, TimeSpan.TicksPerMillisecond, s_checkInterval.Ticks));
         }

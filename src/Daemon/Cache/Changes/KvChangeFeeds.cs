@@ -138,6 +138,7 @@ internal sealed class KvChangeFeeds(
                 }
 
                 loop.ResetBackoff();
+                loop.Pace(hasChanged: reply.Value.Index != upstream.MinQueryIndex);
                 feed.Add(reply);
                 (upstream.MinQueryIndex, upstream.View) = (reply.Value.Index, reply.Value.View);
                 if (timers.Time.GetElapsedTime(checkedAt) < s_upstreamWait) continue;

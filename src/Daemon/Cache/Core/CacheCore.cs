@@ -91,7 +91,9 @@ internal sealed class CacheCore(CacheLimits limits) : SharedQueries<CacheKey, Ca
 
     /// <summary>Records a successful fetch.</summary>
     /// <param name="value">The new result; null if the cached result is unchanged.</param>
-    /// <param name="index">The index from the server. Zero counts as a failure for backoff, because such a server does not block.</param>
+    /// <param name="index">
+    /// The index from the server. A denied query has the index 0 and cannot block, so it is polled only while a request waits.
+    /// </param>
     /// <param name="bytes">The result's estimated memory usage.</param>
     /// <param name="chance">A random value between 0 and 1.</param>
     /// <returns>Whether to fetch again.</returns>
@@ -108,7 +110,8 @@ internal sealed class CacheCore(CacheLimits limits) : SharedQueries<CacheKey, Ca
 
         entry.FetchedAt = now;
         entry.LostAt = null;
-        entry.Failures = index == 0 ? entry.Failures + 1 : 0;
+        entry.Failures = 0;
+        if (index == 0 && entry is { Rules.Refreshes: true, HasWaiters: false }) entry.End();
         bool continues = Next(entry, now, chance);
         DropExcess();
         return continues && !entry.IsEnded;

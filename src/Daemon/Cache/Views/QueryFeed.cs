@@ -10,7 +10,7 @@ namespace Consul.Fast.Daemon.Cache.Views;
 /// Feeds views with blocking queries. Used on servers, which serve the queries from local state without encoding, and when no server
 /// supports streaming.
 /// </summary>
-internal sealed class QueryFeed(RpcServices services) : IViewFeed
+internal sealed class QueryFeed(RpcServices services, TimeProvider time) : IViewFeed
 {
     /// <summary>The maximum wait time of each blocking query.</summary>
     private static readonly TimeSpan BlockingTime = TimeSpan.FromMinutes(10);
@@ -20,19 +20,31 @@ internal sealed class QueryFeed(RpcServices services) : IViewFeed
 
     public async Task<FeedEnd> FollowAsync(ServiceView view, CancellationToken cancellation)
     {
-        ulong index = 0;
-        do
+        var loop = new QueryLoop(ServiceView.Retries, time, cancellation);
+        bool isDenied = false;
+        while (await loop.NextAsync())
         {
+            // A denied query cannot block, so it is polled only while a request waits. The next request gets a new view.
+            if (isDenied && !view.HasWaiters)
+            {
+                view.End();
+                break;
+            }
+
             RpcResult<IReadOnlyList<CheckServiceNode>> found = await services.CallAsync(
-                HealthMethods.ServiceNodes, RequestFor(view.Key, index, cancellation));
+                HealthMethods.ServiceNodes, RequestFor(view.Key, loop.Index, cancellation));
             if (found.Error is { } error) return FeedEnd.Create(error);
             // A cancelled blocking query returns immediately and without an error.
             if (cancellation.IsCancellationRequested) break;
             // A snapshot restore can change the instances without changing the index.
             view.Replace(found.Meta.Index, found.Value);
-            index = found.Meta.Index;
+            if (IsOver()) break;
+            isDenied = found.Meta.Index == 0;
+            if (isDenied) loop.Throttle();
+            else loop.Pace(hasChanged: found.Meta.Index != loop.Index);
+            loop.Index = found.Meta.Index;
         }
-        while (!IsOver());
+
         return FeedEnd.Moved;
     }
 

@@ -195,6 +195,8 @@ internal sealed class ServiceView : SharedQuery<ViewKey>
             // A long-lived subscription counts as a success, even if it delivered no events.
             if (now - _followingSince >= CacheEntry.ConnectedAfter) _loop.ResetBackoff();
             failures = _loop.Fail();
+            // Every event resets the backoff, which therefore does not limit a feed that ends right after its snapshot.
+            if (failures == 1) _loop.Pace(hasChanged: false);
             _followingSince = null;
             _lostAt ??= now;
             bool isHidden = end.Kind == FeedEndKind.Reset ? failures == 1 : _state is not null && failures <= HiddenFailures;

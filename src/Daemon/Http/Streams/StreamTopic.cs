@@ -171,8 +171,10 @@ internal sealed class StreamTopic(EventStreams hub, TopicKey key, IEventFeed fee
 
             loop.ResetBackoff();
             if (!Thread.CurrentThread.IsThreadPoolThread) await ConnectionThread.LeaveAsync();
+            ulong before = _head.Index;
             if ((result.Error ?? await hub.AuthorizeAsync(Key)) is { } error) End(error);
             else Publish(result.Value);
+            loop.Pace(hasChanged: _head.Index != before);
         }
     }
 

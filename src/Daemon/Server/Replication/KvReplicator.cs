@@ -88,10 +88,12 @@ internal sealed class KvReplicator(
         var loop = new QueryLoop(new BackoffPolicy(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(8)), server.Time, leading);
         while (await loop.NextAsync())
         {
+            ulong before = _cursor.Index;
             await ReplicateAsync(leading);
             // Don't back off on "No path to datacenter": the check is local, and the error is expected at startup.
             if (_status.Error.Length == 0 || RpcErrors.IsNoPathToDatacenter(_status.Error)) loop.ResetBackoff();
             if (_status.Error.Length > 0) loop.Fail();
+            else loop.Pace(hasChanged: _cursor.Index != before);
         }
     }
 

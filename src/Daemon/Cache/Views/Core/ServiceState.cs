@@ -13,9 +13,9 @@ internal sealed class ServiceState(ulong index, CheckServiceNode[] instances)
 
     public IReadOnlyList<CheckServiceNode> Instances => instances;
 
-    /// <summary>Creates a state from instances in any order.</summary>
+    /// <summary>Creates a state from instances in any order. A denied query has the index 0, which becomes 1.</summary>
     public static ServiceState Create(ulong index, IReadOnlyList<CheckServiceNode> instances) =>
-        new(index, [.. instances.OrderBy(InstanceKey.Create)]);
+        new(Math.Max(index, 1), [.. instances.OrderBy(InstanceKey.Create)]);
 
     /// <summary>Returns a new state with the changes applied.</summary>
     /// <param name="changes">Sorted, with one entry per instance. A null value removes the instance.</param>
