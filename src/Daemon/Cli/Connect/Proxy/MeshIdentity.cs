@@ -4,8 +4,8 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Net.Platform;
-using Consul.Fast.Net.Tasks;
 using Consul.Fast.Net.Tls;
 using Microsoft.Extensions.Logging;
 
@@ -14,7 +14,7 @@ namespace Consul.Fast.Daemon.Cli.Connect.Proxy;
 /// <summary>The proxied service's leaf certificate and the CA roots, kept current by blocking queries to the agent. Thread safe.</summary>
 internal sealed class MeshIdentity(ConsulClient client, string service, ILogger logger)
 {
-    private static readonly TimeSpan s_backoffMax = TimeSpan.FromMinutes(1);
+    private static readonly BackoffPolicy s_backoff = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1));
 
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile SslStreamCertificateContext? _certificate;
@@ -79,9 +79,9 @@ internal sealed class MeshIdentity(ConsulClient client, string service, ILogger 
 
     private async Task FollowAsync(string path, Func<JsonElement, string> take, CancellationToken cancellation)
     {
-        var backoff = new Backoff(TimeSpan.FromSeconds(1), s_backoffMax);
+        var loop = new QueryLoop(s_backoff, TimeProvider.System, cancellation);
         ulong index = 0;
-        while (!cancellation.IsCancellationRequested)
+        while (await loop.NextAsync())
         {
             string error;
             try
@@ -90,8 +90,9 @@ internal sealed class MeshIdentity(ConsulClient client, string service, ILogger 
                 if (reply.TryRead(take, out string? taken, out error))
                 {
                     if (reply.Index != index) ProxyLog.Identity(logger, taken);
+                    loop.Pace(hasChanged: reply.Index != index);
+                    loop.ResetBackoff();
                     index = reply.Index;
-                    backoff.Reset();
                     if (_certificate is not null && _roots is not null) _ready.TrySetResult();
                     continue;
                 }
@@ -107,7 +108,7 @@ internal sealed class MeshIdentity(ConsulClient client, string service, ILogger 
 
             ProxyLog.NotFollowed(logger, path, error);
             index = 0;
-            await Task.Delay(backoff.Next(), cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            loop.Fail();
         }
     }
 }

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
-using Consul.Fast.Net.Tasks;
+using Consul.Fast.Daemon.Rpc;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Cli.Connect.Proxy;
@@ -9,7 +9,7 @@ namespace Consul.Fast.Daemon.Cli.Connect.Proxy;
 /// <summary>The configuration sources for the built-in proxy.</summary>
 internal static class ProxyPlans
 {
-    private static readonly TimeSpan s_backoffMax = TimeSpan.FromMinutes(1);
+    private static readonly BackoffPolicy s_backoff = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1));
 
     /// <summary>Yields the static configuration from the command line flags.</summary>
     public static async IAsyncEnumerable<ProxyPlan> FromFlags(ProxyPlan plan)
@@ -22,17 +22,18 @@ internal static class ProxyPlans
     public static async IAsyncEnumerable<ProxyPlan> FromAgent(
         ConsulClient client, string proxyId, ILogger logger, [EnumeratorCancellation] CancellationToken cancellation = default)
     {
-        var backoff = new Backoff(TimeSpan.FromSeconds(1), s_backoffMax);
+        var loop = new QueryLoop(s_backoff, TimeProvider.System, cancellation);
         string hash = "";
         string path = $"/v1/agent/service/{QueryText.EscapePath(proxyId)}";
-        while (true)
+        while (await loop.NextAsync())
         {
             Reply reply = await client.GetAsync(path, new QueryText().AddIf(hash.Length > 0, "hash", hash), cancellation);
             if (reply.TryRead(static response => new Read(ProxyPlan.From(response)), out Read? read, out string error))
             {
+                loop.Pace(hasChanged: reply.ContentHash != hash);
                 if (reply.ContentHash == hash) continue;
                 hash = reply.ContentHash;
-                backoff.Reset();
+                loop.ResetBackoff();
                 if (read.Plan is { } plan) yield return plan;
                 else ProxyLog.NoProxy(logger, proxyId);
                 continue;
@@ -40,8 +41,10 @@ internal static class ProxyPlans
 
             ProxyLog.NotFollowed(logger, path, error);
             hash = "";
-            await Task.Delay(backoff.Next(), cancellation);
+            loop.Fail();
         }
+
+        cancellation.ThrowIfCancellationRequested();
     }
 
     /// <summary>Returns the ID of the sidecar proxy registered for a service instance, or an error unless there is exactly one.</summary>
