@@ -129,7 +129,7 @@ public sealed partial class ClusterState
     /// <summary>Returns the node named in a service table key.</summary>
     /// <param name="scopeLength">The number of key bytes before the node name.</param>
     private Node GetNode(ReadOnlySpan<byte> key, int scopeLength) =>
-        Tables.Nodes.Get(key.Slice(scopeLength, key[scopeLength..].IndexOf((byte)0)))
+        Tables.Nodes.Get(RowKey.GetFirstPart(key[scopeLength..]))
         ?? throw new InvalidOperationException("a service is registered on a node that does not exist");
 
     /// <summary>

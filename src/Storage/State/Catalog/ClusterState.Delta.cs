@@ -46,7 +46,7 @@ public sealed partial class ClusterState
         foreach (ByteMapChange<IndexRow> change in ByteMapDiff.Compare(earlier.Index, Tables.Index))
         {
             if (change.Key.AsSpan().StartsWith(s_serviceIndexPrefix))
-                services.Add(Encoding.UTF8.GetString(change.Key.AsSpan(s_serviceIndexPrefix.Length)));
+                services.Add(KeyBuilder.Decode(change.Key.AsSpan(s_serviceIndexPrefix.Length)));
         }
 
         IEnumerable<string> meshServices = FindChangedRows(earlier.MeshInstances, Tables.ServicesByConnect)

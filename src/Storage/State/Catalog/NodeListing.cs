@@ -55,11 +55,8 @@ internal sealed class NodeListing<TRow>(Func<TRow, Node> getNode, Func<StateTabl
         foreach (byte[] key in ByteMapDiff.Compare(last.Services, tables.Services).Select(static change => change.Key)
             .Concat(ByteMapDiff.Compare(last.Checks, tables.Checks).Select(static change => change.Key)))
         {
-            // A node name may contain the separator, so any separator can be the end of the name.
-            for (int end = Array.IndexOf(key, (byte)0); end >= 0; end = Array.IndexOf(key, (byte)0, end + 1))
-            {
-                if (added is null || !key.AsSpan(0, end).SequenceEqual(added)) nodes.Add(added = key[..end]);
-            }
+            ReadOnlySpan<byte> node = RowKey.GetFirstPart(key);
+            if (added is null || !node.SequenceEqual(added)) nodes.Add(added = node.ToArray());
         }
 
         return nodes;

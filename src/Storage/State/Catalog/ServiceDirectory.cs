@@ -233,21 +233,12 @@ public sealed class ServiceDirectory
                 _ => Traits.None,
             };
             if (Filter is null) return kind | Traits.Listed;
-            if (FindNode(key, instance) is not { } node) return kind;
+            if (FindNode(key) is not { } node) return kind;
             (bool isListed, bool isHidden) = Filter(node, instance);
             return kind | (isListed ? Traits.Listed : Traits.None) | (isHidden ? Traits.Hidden : Traits.None);
         }
 
-        /// <summary>Measures the other parts of the key instead of searching for separators, because names may contain them.</summary>
-        private Node? FindNode(ReadOnlySpan<byte> key, NodeService instance)
-        {
-            var part = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
-            part.AddScope(instance.Service);
-            int start = part.Span.Length;
-            part.Clear();
-            part.AddScope(instance.Id);
-            return Nodes.Get(key[start..^part.Span.Length]);
-        }
+        private Node? FindNode(ReadOnlySpan<byte> key) => Nodes.Get(RowKey.GetFirstPart(key[(RowKey.GetFirstPart(key).Length + 1)..]));
     }
 }
 

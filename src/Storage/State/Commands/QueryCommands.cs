@@ -41,7 +41,7 @@ internal static class QueryCommands
     public static void DeleteOfSession(StateEdit edit, ulong index, string session)
     {
         List<PreparedQuery>? ending = null;
-        foreach (ByteMapEntry<PreparedQuery> row in edit.Rows(BySession).WithPrefix(RowKey.FromUuid(session)))
+        foreach (ByteMapEntry<PreparedQuery> row in edit.Rows(BySession).WithPrefix([.. RowKey.FromUuid(session), 0]))
             (ending ??= []).Add(row.Value);
         if (ending is null) return;
         foreach (PreparedQuery query in ending) Remove(edit, index, query);

@@ -21,13 +21,6 @@ internal static class ChainIndex
 
     private static readonly Comparer<byte[]> s_keyOrder = Comparer<byte[]>.Create(static (x, y) => x.AsSpan().SequenceCompareTo(y));
 
-    /// <summary>Returns the key prefix of a service's referrers. The length comes first, because names can contain any byte.</summary>
-    public static byte[] GetScope(string service)
-    {
-        byte[] scope = RowKey.GetScope(service);
-        return [.. BitConverter.GetBytes(scope.Length), .. scope];
-    }
-
     /// <summary>Updates the tables after an entry was written or deleted.</summary>
     /// <param name="before">Null if the entry was created.</param>
     /// <param name="after">Null if the entry was deleted.</param>
@@ -62,7 +55,7 @@ internal static class ChainIndex
             .Select(name => entries.Find(ConfigEntryKinds.ServiceIntentions, name)).OfType<IConfigEntry>();
 
     private static IEnumerable<byte[]> GetReferenceKeys(IConfigEntry? entry) =>
-        entry is null ? [] : RelatedServices.Find(entry).Select(byte[] (service) => [.. GetScope(service), .. GetKey(entry)]);
+        entry is null ? [] : RelatedServices.Find(entry).Select(byte[] (service) => [.. RowKey.GetScope(service), .. GetKey(entry)]);
 
     private static byte[] GetKey(IConfigEntry entry) => ConfigEntryWriter.GetKey(entry.EntryKind, entry.Name);
 }

@@ -87,6 +87,6 @@ public sealed partial class ClusterState
             state.Rows(ConfigEntryWriter.Table, ConfigEntryWriter.GetKey(kind, ""), watches);
 
         public IReadOnlyList<IConfigEntry> GetReferrers(string service) =>
-            state.Rows(ChainIndex.Referrers, ChainIndex.GetScope(service), watches);
+            state.Rows(ChainIndex.Referrers, RowKey.GetScope(service), watches);
     }
 }

@@ -125,7 +125,7 @@ internal sealed class StoredConfigEntries(StateEdit edit) : IValidatedEntries
 
     public IReadOnlyList<IConfigEntry> GetByKind(string kind) => GetRows(ConfigEntryWriter.Table, RowKey.GetScope(kind));
 
-    public IReadOnlyList<IConfigEntry> GetReferrers(string service) => GetRows(ChainIndex.Referrers, ChainIndex.GetScope(service));
+    public IReadOnlyList<IConfigEntry> GetReferrers(string service) => GetRows(ChainIndex.Referrers, RowKey.GetScope(service));
 
     public IEnumerable<IConfigEntry> GetIntentionsToCheck(string service) => ChainIndex.FindIntentionsToCheck(this, service);
 

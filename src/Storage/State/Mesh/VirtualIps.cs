@@ -1,4 +1,3 @@
-using System.Text;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.Records;
@@ -107,8 +106,8 @@ internal static class VirtualIps
         {
             NodeService tagged = Tag(edit, index, service);
             if (ReferenceEquals(tagged, service)) continue;
-            Range node = RowKey.GetScope(service.Service).Length..^(RowKey.FromName(service.Id).Length + 1);
-            ServiceWriter.Store(edit, Encoding.UTF8.GetString(key.AsSpan(node)), tagged with { ModifyIndex = index });
+            string node = RowKey.ReadScope(key.AsSpan(RowKey.GetScope(service.Service).Length));
+            ServiceWriter.Store(edit, node, tagged with { ModifyIndex = index });
         }
     }
 

@@ -1,5 +1,6 @@
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
+using Consul.Fast.Storage.Tables;
 
 namespace Consul.Fast.Storage.State;
 
@@ -30,24 +31,20 @@ internal static class ImportRules
     {
         NodeService row = instance.Service;
         if ((CheckName("node name", instance.Node.Name) ?? CheckName("service ID", row.Id)) is { } error) return error;
-        if (RowsDiffer(row.Service, service)) return $"it belongs to the service {GoText.Quote(row.Service)}";
+        if (!RowKey.IsSameName(row.Service, service)) return $"it belongs to the service {GoText.Quote(row.Service)}";
         if (ServiceWriter.ConnectName(row) is { } destination && CheckName("destination service name", destination) is { } unnamed)
             return unnamed;
         foreach (HealthCheck check in instance.Checks)
         {
             if (CheckName("check ID", check.CheckId) is { } invalid) return invalid;
-            if (check.ServiceId.Length > 0 && RowsDiffer(check.ServiceId, row.Id))
+            if (check.ServiceId.Length > 0 && !RowKey.IsSameName(check.ServiceId, row.Id))
                 return $"its check {GoText.Quote(check.CheckId)} belongs to the instance {GoText.Quote(check.ServiceId)}";
         }
 
         return null;
     }
 
-    /// <summary>Compares names as the tables do, which for some letters differs from an ordinal comparison that ignores case.</summary>
-    private static bool RowsDiffer(string left, string right) =>
-        left != right && !string.Equals(left.ToLowerInvariant(), right.ToLowerInvariant(), StringComparison.Ordinal);
-
-    /// <summary>A zero byte separates the parts of a key.</summary>
+    /// <summary>A follower that runs release 0.3.0 could not restore its snapshots if an imported name had a zero byte.</summary>
     private static string? CheckName(string noun, string name) => name.Length == 0 ? $"the {noun} is missing"
         : name.Contains('\0', StringComparison.Ordinal) ? $"the {noun} {GoText.Quote(name)} contains a zero byte" : null;
 }

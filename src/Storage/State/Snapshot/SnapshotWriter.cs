@@ -63,9 +63,23 @@ internal sealed class SnapshotWriter(Stream output, CancellationToken cancellati
         }
     }
 
+    /// <summary>
+    /// Nodes with a zero byte in their name come first, in descending order. No node then follows one whose name its own name extends,
+    /// so <see cref="RegistrationGroup"/> cannot mistake an instance for a copy.
+    /// </summary>
     private void WriteNodes(StateTables tables)
     {
-        foreach (ByteMapEntry<Node> node in tables.Nodes.All()) WriteNode(tables, node.Value);
+        var withZeroByte = new Stack<Node>();
+        foreach (ByteMapEntry<Node> node in tables.Nodes.All())
+        {
+            if (RegistrationGroup.HasZeroByte(node.Value.Name)) withZeroByte.Push(node.Value);
+        }
+
+        foreach (Node node in withZeroByte) WriteNode(tables, node);
+        foreach (ByteMapEntry<Node> node in tables.Nodes.All())
+        {
+            if (!RegistrationGroup.HasZeroByte(node.Value.Name)) WriteNode(tables, node.Value);
+        }
     }
 
     /// <summary>Writes a registration for the node alone, then one for each of its services and checks.</summary>
