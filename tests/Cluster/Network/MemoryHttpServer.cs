@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using System.Net;
+using System.Text;
 using System.Threading.Channels;
 using Consul.Fast.Net.Transport;
 using Microsoft.AspNetCore.Connections;
@@ -26,7 +27,7 @@ internal sealed class MemoryHttpServer(INetwork network, Func<ITcpSocket, Task<S
         where T : notnull
     {
         // Kestrel does not know whether the stream is encrypted.
-        var options = new KestrelServerOptions { AllowAlternateSchemes = true };
+        var options = new KestrelServerOptions { AllowAlternateSchemes = true, ResponseHeaderEncodingSelector = static _ => Encoding.UTF8 };
         (options.Limits.KeepAliveTimeout, options.Limits.RequestHeadersTimeout) = (NoTimeout, NoTimeout);
         (options.Limits.MinRequestBodyDataRate, options.Limits.MinResponseDataRate) = (null, null);
         options.Listen(endPoint, listener => listener.Protocols = protocols);

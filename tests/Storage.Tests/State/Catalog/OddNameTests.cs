@@ -147,5 +147,5 @@ public sealed class OddNameTests : IDisposable
     private void Restore(params RegisterRequest[] records) => _fixture.Store.Restore(CreateStream(records));
 
     private (string Node, string Id, long Port)[] ListInstances() =>
-        [.. _fixture.State.ServiceNodes("web", null).Value.Select(static each => (each.Node.Name, each.Service.Id, (long)each.Service.Port))];
+        [.. from row in _fixture.State.ServiceNodes("web", null).Value select (row.Node.Name, row.Service.Id, (long)row.Service.Port)];
 }
