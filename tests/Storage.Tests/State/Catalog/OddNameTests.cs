@@ -103,7 +103,7 @@ public sealed class OddNameTests : IDisposable
     }
 
     [Fact]
-    public void Instance_that_equals_a_copy_in_an_older_snapshot_is_kept()
+    public void Instance_that_equals_a_copy_in_an_older_snapshot_is_retained()
     {
         NodeService shared = CreateInstance("web", port: 1);
 
@@ -113,7 +113,7 @@ public sealed class OddNameTests : IDisposable
     }
 
     [Fact]
-    public void Instance_with_an_unknown_owner_in_an_older_snapshot_is_kept_on_both_nodes()
+    public void Instance_with_an_unknown_owner_in_an_older_snapshot_is_retained_on_both_nodes()
     {
         NodeService instance = CreateInstance("b\0c", port: 1);
 
