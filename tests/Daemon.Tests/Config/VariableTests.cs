@@ -51,6 +51,12 @@ public sealed class VariableTests : IDisposable
         Assert.Equal($"environment variable CONSUL_FAST_{loser.Split('=')[0]}", Assert.Single(config.IgnoredSources));
     }
 
+    [Theory]
+    [InlineData(true, "OPTS EXTRA_ARGS HOME USER UID BIN MODE REPO SHA256 DOWNLOAD_URL INSTALL_DIR ENV_FILE SERVER_COUNT")]
+    [InlineData(false, "RETRY_JION DATADIR BNID CONFIG ENCRYPT_KEY TLS_CERTIFICATE NODE_NAEM_FILE PORTS__WEB PORTS_HTTP HCL_FILE")]
+    public void Only_variables_that_resemble_no_setting_are_unrelated(bool expected, string names) =>
+        Assert.All(names.Split(' '), name => Assert.Equal(expected, EnvironmentSource.IsUnrelated(EnvironmentSource.Prefix + name)));
+
     [Fact]
     public void Variables_of_Kubernetes_and_of_the_tests_change_nothing()
     {

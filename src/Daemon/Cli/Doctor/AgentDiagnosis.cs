@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Daemon.Config.Sources;
 
 namespace Consul.Fast.Daemon.Cli.Doctor;
 
@@ -26,15 +27,16 @@ internal sealed class AgentDiagnosis(DoctorClient client, Diagnosis diagnosis, R
         foreach (string key in agent.IgnoredSettings.Where(static key => key != ChartSetting))
         {
             string message = $"{key} on {agent.Node} has no effect; remove it from the configuration";
-            diagnosis.AddWarning(Areas.Settings, message, remedies.FormatLocal("validate /etc/consul.d"));
+            string remedy = remedies.FormatLocal("validate /etc/consul.d");
+            if (DescribesBuild(key)) diagnosis.AddAdvisory(Areas.Settings, message, remedy);
+            else diagnosis.AddWarning(Areas.Settings, message, remedy);
         }
 
         foreach (string source in agent.IgnoredSources)
         {
             string message = $"{agent.Node} ignores the {source}; rename or remove it, and validate with the agent's flags and variables";
             string remedy = remedies.FormatLocal("agent -validate -strict");
-            // Configuration directories often hold notes and backups, which must not fail the scripts that wait for doctor.
-            if (source.StartsWith("file ", StringComparison.Ordinal)) diagnosis.AddAdvisory(Areas.Settings, message, remedy);
+            if (MayBeIntended(source)) diagnosis.AddAdvisory(Areas.Settings, message, remedy);
             else diagnosis.AddWarning(Areas.Settings, message, remedy);
         }
 
@@ -44,6 +46,14 @@ internal sealed class AgentDiagnosis(DoctorClient client, Diagnosis diagnosis, R
         CheckDisk(agent);
         if (diagnosis.IsSelected(Areas.Certificates) && !certificates.HasChecked(agent.Member.Id)) await CheckCertificateAsync(agent);
     }
+
+    /// <summary>Deployments set these keys by accident, with variables of their own such as <c>CONSUL_FAST_VERSION</c>.</summary>
+    private static bool DescribesBuild(string key) =>
+        key is "build_date" or "revision" or "version" or "version_metadata" or "version_prerelease";
+
+    /// <summary>Notes, backups and a deployment's own variables must not fail the scripts that wait for <c>doctor</c>.</summary>
+    private static bool MayBeIntended(string source) =>
+        source.StartsWith("file ", StringComparison.Ordinal) || EnvironmentSource.IsUnrelated(source.Split(' ')[^1]);
 
     /// <summary>Returns whether the agent's Raft data or keyring takes precedence over a setting, even after a restart.</summary>
     private static bool IsSuperseded(string key, AgentInfo agent) =>

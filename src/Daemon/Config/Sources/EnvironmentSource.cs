@@ -29,6 +29,12 @@ internal sealed class EnvironmentSource(IReadOnlyDictionary<string, string> vari
     /// <summary>The first words of the variables of this project's tests and benchmarks, which their agents inherit.</summary>
     private static readonly string[] s_testWords = ["BINARY", "CHAOS", "COMPARE", "FAULT", "GUIDES", "PEER", "REQUIRE", "TEST"];
 
+    /// <summary>Common names of a deployment's own variables, which resemble a setting only by chance.</summary>
+    private static readonly string[] s_commonNames = ["BIN", "MODE", "REPO", "UID"];
+
+    /// <summary>The first words of the security settings. A mistake in those must be reported, however far it is from a name.</summary>
+    private static readonly string[] s_securityWords = ["ACL", "ENCRYPT", "TLS", "VERIFY"];
+
     /// <summary>The variables that <see cref="Read"/> has ignored, although they were probably meant for the agent.</summary>
     public List<string> Ignored { get; } = [];
 
@@ -48,6 +54,17 @@ internal sealed class EnvironmentSource(IReadOnlyDictionary<string, string> vari
 
     /// <summary>Names a variable as the origin of a setting.</summary>
     public static string Describe(string variable) => $"environment variable {variable}";
+
+    /// <summary>Returns whether a variable has the prefix, but neither names nor resembles a setting.</summary>
+    public static bool IsUnrelated(string variable)
+    {
+        if (!variable.StartsWith(Prefix, StringComparison.Ordinal)) return false;
+        string name = variable[Prefix.Length..];
+        if (s_commonNames.Contains(name)) return true;
+        if (name.Contains(VariableNames.Separator, StringComparison.Ordinal) || s_securityWords.Contains(name.Split('_')[0])) return false;
+        string stem = name.EndsWith(VariableNames.FileSuffix, StringComparison.Ordinal) ? name[..^VariableNames.FileSuffix.Length] : name;
+        return VariableNames.Resolve(name) is null && (Suggest(name) ?? Suggest(stem)) is null;
+    }
 
     /// <summary>Returns the files and directories named by variables, in load order.</summary>
     public IReadOnlyList<string> ConfigFiles() =>
@@ -82,6 +99,9 @@ internal sealed class EnvironmentSource(IReadOnlyDictionary<string, string> vari
             Assignments = assignments,
         };
     }
+
+    private static string? Suggest(string name) =>
+        VariableNames.Suggest(name, s_selectors.Concat(s_otherVariables).Select(static known => known[Prefix.Length..]));
 
     private List<SettingAssignment> ReadAssignments()
     {
@@ -153,8 +173,7 @@ internal sealed class EnvironmentSource(IReadOnlyDictionary<string, string> vari
     /// <summary>Unlike an unknown key, this is no error: the environment is shared, and must not keep the agent from starting.</summary>
     private void IgnoreUnknown(string name)
     {
-        string? near = VariableNames.Suggest(
-            name[Prefix.Length..], s_selectors.Concat(s_otherVariables).Select(static known => known[Prefix.Length..]));
+        string? near = Suggest(name[Prefix.Length..]);
         Ignore(name, $"invalid config key{(near is null ? "" : $" (did you mean {Prefix}{near}?)")}");
     }
 

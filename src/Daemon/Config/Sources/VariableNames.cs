@@ -23,7 +23,7 @@ internal static class VariableNames
 {
     public const string FileSuffix = "_FILE";
 
-    private const string Separator = "__";
+    public const string Separator = "__";
 
     /// <summary>Converts the name of a flag or of a key to its form in a variable.</summary>
     public static string Format(string name) => name.ToUpperInvariant().Replace('-', '_').Replace('.', '_');

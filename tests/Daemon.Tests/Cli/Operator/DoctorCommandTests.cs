@@ -15,6 +15,8 @@ public sealed class DoctorCommandTests
     [Theory]
     [InlineData("file /etc/consul.d/acl.conf", "ADVISORY", 0)]
     [InlineData("environment variable CONSUL_FAST_ACL_ENABLD", "WARNING", 2)]
+    [InlineData("environment variable CONSUL_CONFIG_DIR", "WARNING", 2)]
+    [InlineData("environment variable CONSUL_FAST_OPTS", "ADVISORY", 0)]
     public async Task Ignored_source_is_named(string source, string severity, int exit)
     {
         using StubAgent agent = CreateAgent(Voter("s1"))
@@ -28,8 +30,9 @@ public sealed class DoctorCommandTests
 
     [Theory]
     [InlineData("autopilot.disable_upgrade_migration", 0)]
+    [InlineData("build_date, revision, version", 0)]
     [InlineData("autopilot.disable_upgrade_migration, autopilot.redundancy_zone_tag", 2)]
-    public async Task Setting_that_the_Helm_chart_always_writes_is_accepted(string keys, int exit)
+    public async Task Setting_that_a_deployment_sets_by_itself_is_accepted(string keys, int exit)
     {
         using StubAgent agent = CreateAgent(Voter("s1"))
             .Respond("GET /v1/agent/self", Self(stats: $$""" "configuration":{"without_effect":"{{keys}}"} """));
