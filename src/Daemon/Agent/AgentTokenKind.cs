@@ -19,7 +19,8 @@ internal sealed record AgentTokenKind(
             LaterName: "agent_recovery"),
         new("default", "acl_token", static t => t.Default, static (t, text) => t with { Default = text }, DecidesSync: true),
         new("agent", "acl_agent_token", static t => t.Agent, static (t, text) => t with { Agent = text }, DecidesSync: true),
-        new("config_file_service_registration", "", static t => t.FileRegistration, static (t, text) => t with { FileRegistration = text }),
+        new("config_file_service_registration", "", static t => t.FileRegistration, static (t, text) => t with { FileRegistration = text },
+            DecidesSync: true),
         new("dns", "", static t => t.Dns, static (t, text) => t with { Dns = text }),
     ];
 

@@ -64,13 +64,14 @@ internal sealed class LocalAgentHost : IAsyncDisposable
             loggers.CreateLogger("agent.anti_entropy"));
         state.SyncWanted = syncer.TriggerChanges;
         tokens.SyncWanted += syncer.TriggerFull;
+        tokens.SyncWanted += () => state.WakeServiceWatchers(tokens.FileReference);
         _environment = new CheckEnvironment(wheel, logger, state, state, services)
         {
             OutputMaxSize = config.Checks.OutputMaxSize,
             Tls = new CheckTls(tls),
         };
         _environment.Tls.UseAgent(NameForChecks(config));
-        var checks = new CheckSet(_environment, config.Node.Name, id => GetToken(state, id));
+        var checks = new CheckSet(_environment, config.Node.Name, id => tokens.ResolveOrUser(state.CheckToken(id)));
         AgentStore? store = config.Node.DevMode || config.Node.DataDir.Length == 0
             ? null : new AgentStore(config.Node.DataDir, wheel.Time, logger);
         var settings = new AgentSettings
@@ -86,7 +87,7 @@ internal sealed class LocalAgentHost : IAsyncDisposable
         };
         var changes = new WorkQueue("agent-changes");
         _central = config.Connect.UsesCentralSettings
-            ? new CentralSettings(services, config.Node.Datacenter, () => tokens.Agent, store, changes, wheel.Time, logger) : null;
+            ? new CentralSettings(services, config.Node.Datacenter, tokens.ResolveForSettings, store, changes, wheel.Time, logger) : null;
         Agent = new LocalAgent(settings, state, syncer, checks, store, _central, changes, logger)
         {
             Recent = store is null ? null : new RecentResults(config.Node.DataDir, state, wheel.Time, logger),
@@ -107,7 +108,7 @@ internal sealed class LocalAgentHost : IAsyncDisposable
     public string? Load()
     {
         Agent.Recent?.Load();
-        string? error = Agent.Load(Definitions(_config, Tokens.FileRegistration));
+        string? error = Agent.Load(Definitions(_config, Tokens.FileReference));
         if (error is null) Agent.Recent?.Start();
         return error;
     }
@@ -125,7 +126,7 @@ internal sealed class LocalAgentHost : IAsyncDisposable
     public string? Reload(AgentConfig config) => Tokens.Reload(config, () =>
     {
         UseCheckSettings(config);
-        string? error = Agent.Reload(Definitions(config, Tokens.FileRegistration), beforeRollback: () => UseCheckSettings(_config));
+        string? error = Agent.Reload(Definitions(config, Tokens.FileReference), beforeRollback: () => UseCheckSettings(_config));
         if (error is null) _config = config;
         return error;
     });
@@ -163,18 +164,10 @@ internal sealed class LocalAgentHost : IAsyncDisposable
         return config.Tls.ServerName.Length > 0 ? config.Tls.ServerName : config.Node.Name;
     }
 
-    private string GetToken(LocalState state, string checkId)
-    {
-        string own = state.CheckToken(checkId);
-        return own.Length > 0 ? own : Tokens.User;
-    }
-
     /// <param name="token">The token for definitions that have none.</param>
     private static ConfiguredDefinitions Definitions(AgentConfig config, string token) => new(
-        token.Length == 0 ? config.ServiceDefinitions
-            : [.. config.ServiceDefinitions.Select(each => each.Token.Length > 0 ? each : each with { Token = token })],
-        token.Length == 0 ? config.CheckDefinitions
-            : [.. config.CheckDefinitions.Select(each => each.Token.Length > 0 ? each : each with { Token = token })],
+        [.. config.ServiceDefinitions.Select(each => each.Token.Length > 0 ? each : each with { Token = token })],
+        [.. config.CheckDefinitions.Select(each => each.Token.Length > 0 ? each : each with { Token = token })],
         CreateNodeMeta(config));
 
     private static SortedMap<string> CreateNodeMeta(AgentConfig config)

@@ -43,14 +43,31 @@ internal sealed class TokenStore(ILogger? logger = null)
     /// <summary>The token for DNS lookups; falls back to the user token.</summary>
     public string Dns => _tokens is { Dns.Length: > 0 } tokens ? tokens.Dns : _tokens.Default;
 
-    /// <summary>The token for services and checks from config files that have none; empty to use the user token.</summary>
-    public string FileRegistration => _tokens.FileRegistration;
+    /// <summary>
+    /// Stands for the current <c>config_file_service_registration</c> token in the services and checks from config files that have no
+    /// token. It is random, so that no API request can supply it, and it never leaves the process.
+    /// </summary>
+    public string FileReference { get; } = Guid.NewGuid().ToString();
 
     /// <summary>The token that grants access to this agent without contacting the servers; empty if there is none.</summary>
     public string AgentMaster => _tokens.AgentMaster;
 
     /// <summary>The token that a server uses to replicate from the primary datacenter; empty if it should not replicate.</summary>
     public string Replication => _tokens.Replication;
+
+    /// <summary>Returns the token that a service or check is registered with; empty for none.</summary>
+    /// <param name="stored">The token in the local state.</param>
+    public string Resolve(string stored) => stored == FileReference ? _tokens.FileRegistration : stored;
+
+    /// <summary>Returns the token that acts for a service or check: its own, or else the current user token.</summary>
+    public string ResolveOrUser(string stored) => Resolve(stored) is { Length: > 0 } own ? own : User;
+
+    /// <summary>
+    /// Returns the token that reads a service's central configuration. An API registration was authorized with the user token, so it
+    /// gets the agent token only if there is no user token, as in Consul.
+    /// </summary>
+    public string ResolveForSettings(string stored) =>
+        (stored == FileReference ? Resolve(stored) : ResolveOrUser(stored)) is { Length: > 0 } token ? token : Agent;
 
     /// <summary>
     /// Loads the configured tokens, at startup and on each reload. Persisted tokens take precedence; tokens that were set at runtime but

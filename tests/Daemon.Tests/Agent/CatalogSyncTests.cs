@@ -186,6 +186,18 @@ public sealed class CatalogSyncTests : IDisposable
         Assert.Equal(writes, _catalog.Writes);
     }
 
+    [Fact]
+    public async Task Removal_without_a_token_falls_back_to_the_default_token()
+    {
+        _state.AddService(Service("web"), "");
+        await FullAsync();
+        _state.RemoveService("web");
+        _catalog.FailDeregister = static request => request.Token == "agent" ? "Permission denied" : null;
+        Assert.Null(await ChangesAsync());
+        Assert.Equal(["agent", "user"], _catalog.Deregistrations.Select(static request => request.Token));
+        Assert.Empty(_catalog.Services);
+    }
+
     [Theory]
     [InlineData("Unknown service \"web\"")]
     [InlineData("rpc error making call: Unknown service ID \"web\"")]

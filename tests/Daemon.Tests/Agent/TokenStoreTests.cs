@@ -22,6 +22,20 @@ public sealed class TokenStoreTests : IDisposable
         Assert.False(File.Exists(FilePath));
     }
 
+    [Theory]
+    [InlineData("user", "file", "user user", "file file")]
+    [InlineData("user", "", "user user", "user agent")]
+    [InlineData("", "file", " agent", "file file")]
+    public void Registration_without_a_token_gets_the_current_token_for_its_source(string user, string file, string api, string configured)
+    {
+        TokenStore tokens = Start(new AclTokens { Default = "old", FileRegistration = "old", Agent = "agent" });
+        Assert.Null(tokens.Set(Kind("default"), user));
+        Assert.Null(tokens.Set(Kind("config_file_service_registration"), file));
+        Assert.Equal((api, configured, "own own"), (Resolve(""), Resolve(tokens.FileReference), Resolve("own")));
+
+        string Resolve(string stored) => $"{tokens.ResolveOrUser(stored)} {tokens.ResolveForSettings(stored)}";
+    }
+
     [Fact]
     public void Only_tokens_set_through_the_api_are_persisted()
     {
@@ -82,13 +96,13 @@ public sealed class TokenStoreTests : IDisposable
     }
 
     [Fact]
-    public void Only_a_new_default_or_agent_token_triggers_a_sync()
+    public void Only_a_new_token_that_syncs_use_triggers_a_sync()
     {
         TokenStore tokens = Start(new AclTokens());
         int wanted = 0;
         tokens.SyncWanted += () => wanted++;
         foreach (AgentTokenKind kind in AgentTokenKind.All.Concat(AgentTokenKind.All)) tokens.Set(kind, "x");
-        Assert.Equal(2, wanted);
+        Assert.Equal(3, wanted);
     }
 
     private static AgentTokenKind Kind(string name) => AgentTokenKind.Find(name)!;

@@ -13,11 +13,11 @@ namespace Consul.Fast.Daemon.Agent.Central;
 /// Tracks the central service configuration from config entries for this agent's proxies and gateways, and watches it for changes. Thread
 /// safe; the lock is never held during callbacks, RPCs or file access.
 /// </summary>
-/// <param name="agentToken">Returns the token for services that were registered without one.</param>
+/// <param name="getToken">Selects a query's token, given the token that the service was registered with.</param>
 /// <param name="store">Persists the results, so that a restart does not need a server; null in dev mode.</param>
 /// <param name="changes">The agent's queue. <see cref="Apply"/>, <see cref="Forget"/> and <see cref="Changed"/> run on it.</param>
 internal sealed class CentralSettings(
-    RpcServices services, string datacenter, Func<string> agentToken, AgentStore? store, WorkQueue changes, TimeProvider time,
+    RpcServices services, string datacenter, Func<string, string> getToken, AgentStore? store, WorkQueue changes, TimeProvider time,
     ILogger logger)
 {
     private static readonly TimeSpan s_wait = TimeSpan.FromMinutes(10);
@@ -181,7 +181,7 @@ internal sealed class CentralSettings(
             UpstreamIds = query.UpstreamIds,
             UpstreamServiceNames = query.UpstreamServiceNames,
             Datacenter = datacenter,
-            Token = followed.Token.Length > 0 ? followed.Token : agentToken(),
+            Token = getToken(followed.Token),
             AllowStale = true,
             MinQueryIndex = index,
             MaxQueryTime = s_wait,

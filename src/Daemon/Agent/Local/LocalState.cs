@@ -131,6 +131,19 @@ internal sealed partial class LocalState(LocalStateOptions options, TimerWheel w
         }
     }
 
+    /// <summary>Wakes the watchers of the services that have the token, after its meaning has changed.</summary>
+    public void WakeServiceWatchers(string token)
+    {
+        lock (_gate)
+        {
+            foreach (ServiceEntry entry in _services.Values.Where(entry => entry.Token == token))
+            {
+                entry.Changed?.TrySetResult();
+                entry.Changed = null;
+            }
+        }
+    }
+
     /// <summary>Returns the token that a service was registered with; empty for none.</summary>
     public string ServiceToken(string id)
     {

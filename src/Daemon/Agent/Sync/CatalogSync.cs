@@ -216,7 +216,7 @@ internal sealed class CatalogSync(
 
     /// <summary>
     /// Sends a change with its own token. If that is denied, removals and check updates are retried with the agent token, because the
-    /// catalog would otherwise keep a dead instance as passing.
+    /// catalog would otherwise keep a dead instance as passing. A removal that the agent token is denied is retried with the user token.
     /// </summary>
     private async Task<string?> SendAsync(SyncWork work)
     {
@@ -224,10 +224,11 @@ internal sealed class CatalogSync(
         string? error = await WriteAsync(work).ConfigureAwait(false);
         if (error is not null && RpcErrors.IsPermissionDenied(error) && await RemoveMovedChecksAsync(work).ConfigureAwait(false))
             error = await WriteAsync(work).ConfigureAwait(false);
-        if (error is null || !RpcErrors.IsAclDenied(error) || work.Token == tokens.Agent || !(isRemoval || work.IsCheck)) return error;
+        string fallback = isRemoval && work.Token == tokens.Agent && tokens.User is { Length: > 0 } user ? user : tokens.Agent;
+        if (error is null || !RpcErrors.IsAclDenied(error) || work.Token == fallback || !(isRemoval || work.IsCheck)) return error;
         // A token that still exists must have the permission itself to update a check.
         if (!isRemoval && !RpcErrors.IsTokenNotFound(error)) return error;
-        string? retried = await WriteAsync(work with { Token = tokens.Agent }).ConfigureAwait(false);
+        string? retried = await WriteAsync(work with { Token = fallback }).ConfigureAwait(false);
         // Report the first denial, because that token is the one to fix.
         return retried is null || CatalogRejection.IsOutage(retried) ? retried : error;
 
@@ -310,6 +311,6 @@ internal sealed class CatalogSync(
 
     private DeregisterRequest Deregistration(string token) => new() { Datacenter = node.Datacenter, Node = node.Name, Token = token };
 
-    private string GetToken(SyncAction action, string own) =>
-        own.Length > 0 ? own : action == SyncAction.Deregister ? tokens.Agent : tokens.User;
+    private string GetToken(SyncAction action, string stored) =>
+        tokens.Resolve(stored) is { Length: > 0 } own ? own : action == SyncAction.Deregister ? tokens.Agent : tokens.User;
 }

@@ -92,15 +92,14 @@ internal sealed partial class HttpExchange
         return true;
     }
 
+    /// <summary>Returns the request's ACL token, or else the agent's default token.</summary>
+    public string Token() => ExplicitToken() is { Length: > 0 } token ? token : _options.UserToken();
+
     /// <summary>
-    /// Returns the ACL token, from the first of: the query parameter, <c>X-Consul-Token</c>, the bearer token, and the agent's default
-    /// token.
+    /// Returns the first of the query parameter, <c>X-Consul-Token</c> and the bearer token; empty if there is none. Only this token may be
+    /// stored, because the default token can be rotated.
     /// </summary>
-    public string Token()
-    {
-        if (_query.Count > 0 && _query.Get("token") is { Length: > 0 } parameter) return parameter;
-        return HeaderToken() is { Length: > 0 } header ? header : _options.UserToken();
-    }
+    public string ExplicitToken() => _query.Count > 0 && _query.Get("token") is { Length: > 0 } parameter ? parameter : HeaderToken();
 
     /// <summary>Returns the token from the request headers; empty if there is none.</summary>
     public string HeaderToken()

@@ -18,7 +18,7 @@ internal sealed class LocalSources(LocalAgent agent, TokenStore tokens)
     }
 
     public Task FollowProxyTokenAsync(string id, ISourceSink sink, CancellationToken stop) =>
-        FollowRegistrationAsync(id, static (_, token) => token, sink, stop);
+        FollowRegistrationAsync(id, (_, token) => tokens.Resolve(token), sink, stop);
 
     public async Task FollowDefaultTokenAsync(ISourceSink sink, CancellationToken stop)
     {

@@ -7,6 +7,7 @@ using Consul.Fast.Daemon.Envoy.Snapshot;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Xds.Proxyless;
 using Consul.Fast.Daemon.Xds.Watches;
+using Consul.Fast.Daemon.Xds.Watches.Core;
 using Consul.Fast.Net.Tests.Tls;
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.Records;
@@ -143,7 +144,7 @@ public sealed class MeshSourcesTests(MeshSourcesTests.Cluster cluster) : IClassF
     }
 
     [Fact]
-    public async Task A_proxy_without_a_token_uses_the_default_token_and_survives_a_reload()
+    public async Task A_proxy_without_a_token_uses_the_current_agent_tokens_and_survives_a_reload()
     {
         using MeshWatch<NodeService> proxy = Client.Watch(new LocalProxyQuery("from-file"), token: "");
         using MeshWatch<string> chain = Client.Mesh.WatchProxy("from-file", DescribeChain("file"), static () => { });
@@ -153,6 +154,12 @@ public sealed class MeshSourcesTests(MeshSourcesTests.Cluster cluster) : IClassF
         await Client.PutAsync("agent/token/default", $$"""{"Token": "{{(await Server.CreateTokenAsync("file")).Secret}}"}""");
         await Until.True(() => chain.Value == "tcp");
         Assert.Null(proxy.Error);
+
+        using MeshWatch<string> token = Client.Watch(new ProxyTokenQuery("from-file"), token: "");
+        await Until.True(() => token.Value is "");
+        string secret = (await Server.CreateTokenAsync("file")).Secret;
+        await Client.PutAsync("agent/token/config_file_service_registration", $$"""{"Token": "{{secret}}"}""");
+        await Until.True(() => token.Value == secret);
     }
 
     [Fact]

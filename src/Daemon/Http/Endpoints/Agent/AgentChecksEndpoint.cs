@@ -94,7 +94,7 @@ internal sealed class AgentChecksEndpoint(LocalAgent agent, AgentAuthorization a
         exchange.Audit?.Add("register", "check", checkId);
         string? rejection = await agent.Changes.RunAsync(() =>
             LocalEntryAuthorization.AuthorizeCheck(caller, checkId, check.ServiceId, agent.State)
-            ?? agent.AddCheck(check, exchange.Token(), DefinitionSource.Remote, persist: true));
+            ?? agent.AddCheck(check, exchange.ExplicitToken(), DefinitionSource.Remote, persist: true));
         if (rejection is null) await agent.Syncer.SyncChangesNowAsync(CancellationToken.None);
         if (exchange.Options.ApiVersion.ReportsUnknownLocalIds && rejection == LocalAgent.DescribeMissingService(check.ServiceId))
             exchange.NotFound(rejection);

@@ -159,7 +159,7 @@ internal sealed class AgentNodeEndpoint(LocalAgent agent, IAgentControl control,
     {
         if (!exchange.TryReadEnable(out bool enable)) return;
         string? error = await agent.Changes.RunAsync(() => enable
-            ? agent.EnableNodeMaintenance(exchange.Query.Get("reason") ?? "", exchange.Token())
+            ? agent.EnableNodeMaintenance(exchange.Query.Get("reason") ?? "", exchange.ExplicitToken())
             : agent.DisableNodeMaintenance());
         await exchange.FinishChangeAsync(agent, error);
     }

@@ -93,7 +93,7 @@ internal sealed class AgentServicesEndpoint(
             return;
         }
 
-        if (await agent.FetchSettingsAsync(definition, exchange.Token()) is { } unknown)
+        if (await agent.FetchSettingsAsync(definition, exchange.ExplicitToken()) is { } unknown)
         {
             exchange.Error(unknown);
             return;
@@ -102,7 +102,7 @@ internal sealed class AgentServicesEndpoint(
         if (DefinitionRules.FindPortWarning(ServiceConversion.ToService(definition)) is { } warning) exchange.Warn(warning);
         bool replace = exchange.Query.Get("replace-existing-checks") is "" or "true";
         DefinitionError? rejection = await agent.Changes.RunAsync(
-            () => agent.AddDefinition(definition, exchange.Token(), DefinitionSource.Remote, persist: true, replace));
+            () => agent.AddDefinition(definition, exchange.ExplicitToken(), DefinitionSource.Remote, persist: true, replace));
         if (rejection is null) await agent.Syncer.SyncChangesNowAsync(CancellationToken.None);
         if (rejection is { IsOfSidecar: true }) exchange.BadRequestOrLegacyError($"Invalid SidecarService: {rejection.Text}");
         else exchange.Finish(rejection?.Text);
@@ -159,7 +159,7 @@ internal sealed class AgentServicesEndpoint(
         }
 
         string? error = await agent.Changes.RunAsync(() => enable
-            ? agent.EnableServiceMaintenance(id, exchange.Query.Get("reason") ?? "", exchange.Token())
+            ? agent.EnableServiceMaintenance(id, exchange.Query.Get("reason") ?? "", exchange.ExplicitToken())
             : agent.DisableServiceMaintenance(id));
         await exchange.FinishChangeAsync(agent, error);
     }
