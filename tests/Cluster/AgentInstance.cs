@@ -48,6 +48,8 @@ internal sealed class AgentInstance : IAsyncDisposable
 
     public Task DrainAsync() => _process.DrainAsync();
 
+    public void PrepareRestart() => _process.PrepareRestart();
+
     public SlowLogStore? RaftLog => _log;
 
     public void SetDiskDelay(TimeSpan delay) => _log?.SyncDelay = delay;

@@ -95,6 +95,13 @@ internal sealed class ClusterAgent : IAsyncDisposable
         await StopAsync();
     }
 
+    /// <summary>Stops the agent like SIGUSR2, for a planned restart.</summary>
+    public Task StopForRestartAsync()
+    {
+        _instance!.PrepareRestart();
+        return TerminateAsync();
+    }
+
     /// <summary>Shuts the agent down without leaving the cluster.</summary>
     public async Task StopAsync()
     {

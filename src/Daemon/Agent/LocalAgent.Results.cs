@@ -41,7 +41,7 @@ internal sealed partial class LocalAgent
         bool isResumed = _resuming.Remove(check.CheckId, out long ttlExpires);
         if (definition.TtlNs > 0 && isResumed) checks.Ttl(check.CheckId)?.ExpireWithin(store.GetTimeUntil(ttlExpires));
         else if (definition.TtlNs > 0) ttlExpires = store.ComputeExpiry(GoDuration.ToTimeSpan(definition.TtlNs));
-        else if (isResumed) state.MarkRestored(check.CheckId);
+        else if (isResumed) state.MarkRestored(check.CheckId, isTrusted: Recent?.Find(check, definition)?.IsTrusted == true);
         Recent?.Track(check, definition, ttlExpires);
     }
 }

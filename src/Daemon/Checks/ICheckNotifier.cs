@@ -7,8 +7,8 @@ internal interface ICheckNotifier
 {
     void UpdateCheck(string checkId, string status, string output);
 
-    /// <summary>Returns whether a check's status is from the previous process, and no result has confirmed it.</summary>
-    bool HasOnlyRestoredResult(string checkId) => false;
+    /// <summary>Returns whether a check's status is from before an unplanned restart, and no result has confirmed it.</summary>
+    bool HasDoubtfulStatus(string checkId) => false;
 }
 
 /// <summary>The local agent state that alias checks read.</summary>

@@ -34,7 +34,7 @@ internal sealed class StatusHandler(ICheckNotifier notifier, ILogger logger, Che
             _failures = Math.Min(_failures, long.MaxValue - 1) + 1;
             _successes = 0;
             // The service may have ended together with the previous agent process.
-            if (notifier.HasOnlyRestoredResult(check.CheckId)) _failures = check.FailuresBeforeCritical;
+            if (notifier.HasDoubtfulStatus(check.CheckId)) _failures = check.FailuresBeforeCritical;
             if (_failures < check.FailuresBeforeCritical)
             {
                 logger.CheckBelowFailureThreshold(check.CheckId, status, _failures, check.FailuresBeforeCritical);

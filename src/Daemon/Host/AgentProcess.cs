@@ -80,8 +80,8 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         _leave = new Lazy<Task>(LeaveOnceAsync);
         _logger = context.Logging.CreateLogger("agent");
         _timers = new TimerWheel(context.Time);
-        _pools = new GossipPools(config, context.Time, context.Logging) { Network = context.Network };
         _discovery = new ServerDiscovery(DiscoveryEnvironment.ForProcess(context.Time));
+        _pools = new GossipPools(config, context.Time, context.Logging) { Network = context.Network, Discovery = _discovery };
         _join = CreateClusterJoin();
         _tokens = new TokenStore(_logger);
         _certificates = new AgentCertificates(context, _pools, () => _tokens.Agent, _timers);
@@ -198,7 +198,11 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         await server.DrainAsync();
     }
 
-    public void DeferLeave() => _pools.DeferredLeave.Record();
+    public void PrepareRestart()
+    {
+        _pools.DeferredLeave.Record();
+        _local.Agent.Recent?.MarkRestartPlanned();
+    }
 
     async Task<string?> IAgentControl.LeaveAsync()
     {

@@ -78,8 +78,8 @@ internal sealed class AgentRunner(
             return await LeaveAsync();
         }
 
-        // Only the next start can see changed flags and environment variables.
-        process.DeferLeave();
+        // Only the next start can see changed flags and environment variables. It also checks where a changed join list leads.
+        process.PrepareRestart();
         await process.DrainAsync();
         return Cli.ExitCode.Success;
     }
@@ -89,7 +89,7 @@ internal sealed class AgentRunner(
         try
         {
             AgentConfig next = await ConfigFileQueue.Shared.RunAsync(context.ReadRestartConfig);
-            return DeferredLeave.ComputeFingerprint(next) != DeferredLeave.ComputeFingerprint(context.Config);
+            return !DeferredLeave.GetIdentity(next).SequenceEqual(DeferredLeave.GetIdentity(context.Config));
         }
         catch (ConfigException ex)
         {

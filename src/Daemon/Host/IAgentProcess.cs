@@ -28,6 +28,6 @@ internal interface IAgentProcess : IAsyncDisposable
     /// <summary>Moves a server's leadership and callers to the other servers, before a stop without a leave. Bounded in time.</summary>
     Task DrainAsync();
 
-    /// <summary>Prepares a stop for a restart; see <see cref="Pools.DeferredLeave"/>.</summary>
-    void DeferLeave();
+    /// <summary>Prepares a stop for a restart; see <see cref="Pools.DeferredLeave"/>. Checks keep their thresholds.</summary>
+    void PrepareRestart();
 }

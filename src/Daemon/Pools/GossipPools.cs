@@ -56,7 +56,7 @@ internal sealed class GossipPools : IAsyncDisposable
         LanEvents.MemberChanged += change => ConfirmKey(change, _lan);
         LastServers = new LastKnownServers(config, _lan, _border, _logger);
         LanEvents.MemberChanged += LastServers.OnMemberEvent;
-        DeferredLeave = new DeferredLeave(config, _logger);
+        DeferredLeave = new DeferredLeave(config, time, _logger);
         if (!config.Server.Enabled || config.Addresses.SerfWanBind is null) return;
         _wan = new LocalPool(LocalMember.CreateWan(config, self), _wanKeys?.Keys, wanBorder);
         _flooder = new WanFlooder(_lan, _wan, config.Node.Datacenter, time, _logger);
@@ -65,6 +65,9 @@ internal sealed class GossipPools : IAsyncDisposable
     }
 
     public INetwork Network { get; init; } = SystemNetwork.Instance;
+
+    /// <summary>Resolves cloud auto-join entries for <see cref="DeferredLeave"/>; null to skip them.</summary>
+    public IServerDiscovery? Discovery { get; init; }
 
     public LocalPool Lan => _lan;
 
@@ -301,7 +304,7 @@ internal sealed class GossipPools : IAsyncDisposable
         try
         {
             FormerPool? former = File.Exists(options.SnapshotPath) ? new(options with { Keyring = _lanKeys?.Keys }, _lanLogger) : null;
-            await DeferredLeave.CompleteAsync(former, LocalMember.Create(_config), LastServers.HasNewJoinList);
+            await DeferredLeave.CompleteAsync(former, LocalMember.Create(_config), LastServers, Discovery);
         }
         catch (Exception ex) when (ex is IOException or ArgumentException or UnauthorizedAccessException)
         {

@@ -19,21 +19,22 @@ public sealed class FormerPool(GossipNodeOptions options, ILogger logger)
     private const int SourcesMax = 3;
     private static readonly TimeSpan s_pullTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>Returns the other members' addresses in the snapshot; none if the node has left.</summary>
-    public async Task<IPEndPoint[]> ReadAddressesAsync()
+    /// <summary>Returns the other members' addresses in the snapshot, by name; none if the node has left.</summary>
+    public async Task<IReadOnlyDictionary<string, IPEndPoint>> ReadMembersAsync()
     {
         await using Snapshot snapshot = OpenSnapshot();
-        return [.. snapshot.Previous.Where(node => node.Key != options.Name).Select(static node => node.Value)];
+        return snapshot.Previous.Where(node => node.Key != options.Name).ToDictionary(StringComparer.Ordinal);
     }
 
-    /// <summary>Fetches the members without revealing this node. Returns null if none of a few random sources responds.</summary>
-    public async Task<PoolListing?> ListAsync(IEnumerable<IPEndPoint> sources)
+    /// <summary>Fetches a pool's members from a few random sources, without revealing this node. Also works after its start.</summary>
+    /// <returns>The first accepted listing; null if there is none before the timeout or the cancellation.</returns>
+    public async Task<PoolListing?> ListAsync(IEnumerable<IPEndPoint> sources, Predicate<PoolListing> accept, CancellationToken stop)
     {
-        using var timeout = new TimeoutSource(s_pullTimeout, options.Network.Time, CancellationToken.None);
+        using var timeout = new TimeoutSource(s_pullTimeout, options.Network.Time, stop);
         PoolListing?[] listings = await Task.WhenAll(sources.Shuffle().Take(SourcesMax).Select(async source =>
         {
-            PoolListing? listing = await PullAsync(source, timeout.Token);
-            if (listing is not null) await timeout.CancelAsync();
+            if (await PullAsync(source, timeout.Token) is not { } listing || !accept(listing)) return null;
+            await timeout.CancelAsync();
             return listing;
         }));
         return Array.Find(listings, static listing => listing is not null);

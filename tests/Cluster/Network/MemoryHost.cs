@@ -14,6 +14,7 @@ internal sealed class MemoryHost(MemoryNetwork network, IPAddress address, TimeP
 
     private readonly Dictionary<int, Listener> _listeners = [];
     private int _connections;
+    private int _assignedPorts;
 
     public TimeProvider Time => time;
 
@@ -31,7 +32,9 @@ internal sealed class MemoryHost(MemoryNetwork network, IPAddress address, TimeP
 
     public ITcpListener Listen(EndPoint endPoint)
     {
-        var listener = new Listener(this, (IPEndPoint)endPoint);
+        var requested = (IPEndPoint)endPoint;
+        int port = requested.Port > 0 ? requested.Port : FirstEphemeralPort - Interlocked.Increment(ref _assignedPorts);
+        var listener = new Listener(this, new IPEndPoint(requested.Address, port));
         IPAddress local = listener.LocalEndPoint.Address;
         lock (network.Gate)
         {

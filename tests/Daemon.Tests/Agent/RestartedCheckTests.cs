@@ -3,6 +3,7 @@ using Consul.Fast.Daemon.Checks;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Agent;
 
@@ -94,17 +95,44 @@ public sealed class RestartedCheckTests : AsyncDisposableTest
         Assert.Equal((status, output), (Status, _agent.Check("c").Output));
     }
 
-    [Fact]
-    public async Task First_failure_overrules_a_restored_result_despite_the_threshold()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    public async Task First_failure_after_an_unplanned_restart_overrules_the_threshold(params bool[] arePlanned)
     {
         CheckType check = s_tcp with { Tcp = "without-port", FailuresBeforeCritical = 1000 };
         await RestartAsync(check);
         _agent!.Agent.State.UpdateCheck("c", CheckStatus.Passing, "");
-        await RestartAsync(check);
+        foreach (bool isPlanned in arePlanned)
+        {
+            if (isPlanned) _agent.Agent.Recent!.MarkRestartPlanned();
+            await RestartAsync(check);
+        }
+
         _agent.Agent.State.Compare(nodeIsSame: true, [], [_agent.Check("c")]);
         Assert.Equal(CheckStatus.Passing, Status);
 
         await _agent.Time.AdvanceUntil(TimeSpan.FromSeconds(1), () => Status == CheckStatus.Critical);
+    }
+
+    [Theory]
+    [InlineData(CheckStatus.Passing, "pwcc")]
+    [InlineData(CheckStatus.Critical, "cccp")]
+    public async Task Thresholds_apply_after_a_planned_restart(string status, string expected)
+    {
+        CheckType check = s_tcp with { FailuresBeforeWarning = 2, FailuresBeforeCritical = 3, SuccessBeforePassing = 4 };
+        await RestartAsync(check);
+        _agent!.Agent.State.UpdateCheck("c", status, "");
+        _agent.Agent.Recent!.MarkRestartPlanned();
+        await RestartAsync(check);
+
+        var handler = new StatusHandler(_agent.Agent.State, NullLogger.Instance, _agent.Agent.RunningChecks.GetType("c")!);
+        foreach (char initial in expected)
+        {
+            handler.Update(status == CheckStatus.Passing ? CheckStatus.Critical : CheckStatus.Passing, "");
+            Assert.Equal(initial, Status[0]);
+        }
     }
 
     [Fact]

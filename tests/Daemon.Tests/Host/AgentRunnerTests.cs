@@ -214,7 +214,7 @@ public sealed class AgentRunnerTests : IDisposable
 
         public Task<string?> ReloadAsync() => Task.FromResult(++Reloads == 1 ? null : "bad");
 
-        public void DeferLeave() => throw new NotSupportedException();
+        public void PrepareRestart() => throw new NotSupportedException();
 
         public Task DrainAsync()
         {

@@ -6,7 +6,7 @@ namespace Consul.Fast.Daemon.Agent.Local;
 /// <summary>The sync state of a service, a check or the node. Guarded by the local state's lock.</summary>
 internal abstract class LocalEntry
 {
-    /// <summary>The ACL token; empty to use the agent's default token.</summary>
+    /// <summary>The ACL token, or <see cref="TokenStore.FileReference"/>; empty to use the agent's default token.</summary>
     public string Token { get; set; } = "";
 
     /// <summary>
@@ -125,6 +125,9 @@ internal sealed class CheckEntry : LocalEntry
 
     /// <summary>True while the status is from the previous process.</summary>
     public bool IsRestored { get; set; }
+
+    /// <summary>True if the restored status is from a planned restart.</summary>
+    public bool IsTrusted { get; set; }
 
     /// <summary>True once a restored status has been compared with the catalog's.</summary>
     public bool IsCompared { get; set; }

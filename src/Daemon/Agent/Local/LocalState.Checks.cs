@@ -70,17 +70,17 @@ internal sealed partial class LocalState : ICheckNotifier, IAliasSource
     }
 
     /// <summary>Marks a check that has not run yet as having its status from the previous process.</summary>
-    public void MarkRestored(string checkId)
+    public void MarkRestored(string checkId, bool isTrusted)
     {
         lock (_gate)
         {
-            if (_checks.TryGetValue(checkId, out CheckEntry? entry)) entry.IsRestored = !entry.HasResult;
+            if (_checks.TryGetValue(checkId, out CheckEntry? entry)) (entry.IsRestored, entry.IsTrusted) = (!entry.HasResult, isTrusted);
         }
     }
 
-    public bool HasOnlyRestoredResult(string checkId)
+    public bool HasDoubtfulStatus(string checkId)
     {
-        lock (_gate) return _checks.GetValueOrDefault(checkId) is { IsRestored: true };
+        lock (_gate) return _checks.GetValueOrDefault(checkId) is { IsRestored: true, IsTrusted: false };
     }
 
     /// <summary>Sets the proxy port through which a check reaches its service; 0 for none.</summary>
@@ -168,6 +168,7 @@ internal sealed partial class LocalState : ICheckNotifier, IAliasSource
             CriticalSince = check.Status == CheckStatus.Critical ? old?.CriticalSince : null,
             HasResult = old?.HasResult ?? false,
             IsRestored = old?.IsRestored ?? false,
+            IsTrusted = old?.IsTrusted ?? false,
             IsCompared = old?.IsCompared ?? false,
             Revision = (old?.Revision ?? 0) + 1,
         };

@@ -141,6 +141,7 @@ internal static class PersistedJson
             writer.WriteString("Fingerprint", result.Fingerprint);
             writer.WriteString("Status", result.Status);
             writer.WriteNumber("TTLExpires", result.TtlExpires);
+            if (result.IsTrusted) writer.WriteBoolean("Trusted", true);
             writer.WriteEndObject();
         }
 
@@ -157,7 +158,8 @@ internal static class PersistedJson
         foreach (JsonProperty check in checks.EnumerateObject().Where(static check => check.Value.ValueKind == JsonValueKind.Object))
         {
             JsonFields fields = new JsonFields(check.Value, RecentResults.FileName).Lenient();
-            var result = new RecentResult(fields.String("Fingerprint"), fields.String("Status"), (long)fields.UInt64("TTLExpires"));
+            var result = new RecentResult(
+                fields.String("Fingerprint"), fields.String("Status"), (long)fields.UInt64("TTLExpires"), fields.Bool("Trusted"));
             if (result.Status is CheckStatus.Passing or CheckStatus.Warning or CheckStatus.Critical) results[check.Name] = result;
         }
 

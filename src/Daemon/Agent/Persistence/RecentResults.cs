@@ -13,7 +13,8 @@ namespace Consul.Fast.Daemon.Agent.Persistence;
 /// <summary>A check's status, and what it applies to.</summary>
 /// <param name="Fingerprint">Identifies the check's definition and its service.</param>
 /// <param name="TtlExpires">When the TTL from the check's registration ends, in Unix seconds; 0 for other kinds of checks.</param>
-internal sealed record RecentResult(string Fingerprint, string Status, long TtlExpires);
+/// <param name="IsTrusted">Whether the agent stopped for a planned restart, which gives no reason to doubt the status.</param>
+internal sealed record RecentResult(string Fingerprint, string Status, long TtlExpires, bool IsTrusted);
 
 /// <summary>
 /// Carries the status of all checks over a quick restart of the agent. The file is rewritten when a status or a definition changes, not
@@ -41,6 +42,7 @@ internal sealed class RecentResults : IAsyncDisposable
     private volatile Dictionary<string, RecentResult> _loaded = [];
     private IDisposable? _subscription;
     private volatile ITimer? _timer;
+    private volatile bool _isRestartPlanned;
 
     /// <summary>The file's content, empty if there is no file; null if unknown. Used only on the queue.</summary>
     private byte[]? _written;
@@ -86,6 +88,9 @@ internal sealed class RecentResults : IAsyncDisposable
         _subscription = _state.OnHealthChanged(_save.Request);
         _timer = _time.CreateTimer(_ => _save.Request(), null, TimeSpan.Zero, s_touchInterval);
     }
+
+    /// <summary>Marks the results that the agent saves when it stops. The next process removes the mark when it starts.</summary>
+    public void MarkRestartPlanned() => _isRestartPlanned = true;
 
     public async ValueTask DisposeAsync()
     {
@@ -151,8 +156,9 @@ internal sealed class RecentResults : IAsyncDisposable
     {
         foreach (HealthCheck check in _state.Checks())
         {
-            if (_definitions.TryGetValue(check.CheckId, out (string Fingerprint, long TtlExpires) definition))
-                yield return new(check.CheckId, new RecentResult(definition.Fingerprint, check.Status, definition.TtlExpires));
+            if (!_definitions.TryGetValue(check.CheckId, out (string Fingerprint, long TtlExpires) definition)) continue;
+            bool isTrusted = _isRestartPlanned && !_state.HasDoubtfulStatus(check.CheckId);
+            yield return new(check.CheckId, new RecentResult(definition.Fingerprint, check.Status, definition.TtlExpires, isTrusted));
         }
     }
 }

@@ -47,6 +47,9 @@ internal sealed class ClusterJoin(
     /// <summary>Null if only the configured addresses are joined.</summary>
     private LastKnownServers? LastServers { get; init; }
 
+    /// <summary>Null if the configured LAN addresses may lead to any cluster.</summary>
+    private DeferredLeave? DeferredLeave { get; init; }
+
     /// <summary>Returns whether the agent has LAN addresses to try at startup. Call before the LAN pool starts.</summary>
     public static bool JoinsAtStart(AgentConfig config) =>
         config.Join.RetryLan.Count + config.Join.StartLan.Count > 0 || File.Exists(PoolOptions.LanSnapshotPath(config));
@@ -65,6 +68,7 @@ internal sealed class ClusterJoin(
             new JoinGoal(config, pools.Lan, pools.Wan, hasLeader), discovery, systemd, time, logger, exhausted)
         {
             LastServers = pools.LastServers,
+            DeferredLeave = pools.DeferredLeave,
         };
         pools.LanEvents.MemberChanged += change =>
         {
@@ -88,8 +92,9 @@ internal sealed class ClusterJoin(
             Fallback = stop => LastServers?.JoinAsync(lan.RejoinAsync, stop) ?? Task.FromResult(0),
         };
         var retryWan = new RetryJoin(new("WAN", join.RetryWan, join.RetryIntervalWan, join.RetryMaxWan), discovery, time, logger);
-        Task ofLan = RetryAsync(retryLan, JoinLanAsync, lan, goal.CheckLan);
-        Task ofWan = config.Server.Enabled ? RetryAsync(retryWan, JoinWanAsync, wan, goal.CheckWan) : Task.CompletedTask;
+        Task ofLan = RetryAsync(retryLan, Guard(JoinLanAsync), Guard(lan.RejoinAsync), goal.CheckLan);
+        JoinAttempt? rejoinWan = wan is null ? null : wan.RejoinAsync;
+        Task ofWan = config.Server.Enabled ? RetryAsync(retryWan, JoinWanAsync, rejoinWan, goal.CheckWan) : Task.CompletedTask;
         // A failed start join ends the agent, so only its success may report readiness.
         Task ready = join.StartLan.Count > 0
             ? Task.CompletedTask
@@ -104,7 +109,8 @@ internal sealed class ClusterJoin(
         if (config.Join.StartLan.Count > 0)
         {
             logger.JoiningAtStart();
-            logger.JoinedAtStart(await OrThrow(JoinLanAsync(config.Join.StartLan, cancellation)).ConfigureAwait(false));
+            JoinAttempt join = Guard(JoinLanAsync, confirms: config.Join.RetryLan.Count == 0);
+            logger.JoinedAtStart(await OrThrow(join(config.Join.StartLan, cancellation)).ConfigureAwait(false));
         }
 
         _startJoined.TrySetResult();
@@ -140,6 +146,8 @@ internal sealed class ClusterJoin(
         await _retrying.ConfigureAwait(false);
         _stop.Dispose();
     }
+
+    private JoinAttempt Guard(JoinAttempt join, bool confirms = true) => DeferredLeave?.Guard(join, confirms) ?? join;
 
     private async Task<JoinOutcome> JoinLanAsync(IReadOnlyList<string> addresses, CancellationToken cancellation)
     {
@@ -184,8 +192,8 @@ internal sealed class ClusterJoin(
     }
 
     /// <summary>Joins a pool, and then keeps the agent joined. Only the first part can exhaust the retries.</summary>
-    /// <param name="pool">Null if the agent has no such pool, in which case <paramref name="join"/> always fails.</param>
-    private async Task RetryAsync(RetryJoin retry, JoinAttempt join, PoolJoiner? pool, Func<string?> check)
+    /// <param name="rejoin">Null if the agent has no such pool, in which case <paramref name="join"/> always fails.</param>
+    private async Task RetryAsync(RetryJoin retry, JoinAttempt join, JoinAttempt? rejoin, Func<string?> check)
     {
         string? error = null;
         await SuperviseAsync(async stop => error = await retry.RunAsync(join, stop).ConfigureAwait(false)).ConfigureAwait(false);
@@ -194,9 +202,9 @@ internal sealed class ClusterJoin(
             logger.RetryJoinFailed(error);
             exhausted();
         }
-        else if (pool is not null)
+        else if (rejoin is not null)
         {
-            await SuperviseAsync(stop => retry.MaintainAsync(pool.RejoinAsync, check, stop)).ConfigureAwait(false);
+            await SuperviseAsync(stop => retry.MaintainAsync(rejoin, check, stop)).ConfigureAwait(false);
         }
     }
 

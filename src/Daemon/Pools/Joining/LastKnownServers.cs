@@ -42,6 +42,9 @@ internal sealed class LastKnownServers
     /// <summary>Whether <c>retry_join</c> has changed since the servers were persisted.</summary>
     public bool HasNewJoinList => _lines is [string hash, ..] && hash != _joinHash;
 
+    /// <summary>The ID of the persisted servers' cluster; empty if there are none.</summary>
+    public string Cluster => _lines is [_, string cluster, ..] ? cluster : "";
+
     private IEnumerable<Member> OtherServers => _lan.Members.Servers.Where(server => server.Name != _lan.Local.Name);
 
     /// <summary>Handles a LAN member event. Does not block.</summary>
