@@ -19,6 +19,8 @@ namespace Consul.Fast.Daemon.Config.Entries;
 /// <remarks><c>key</c> is the field's name in configuration files.</remarks>
 internal sealed class EntryFields
 {
+    private const int PathLengthMax = 256;
+
     private readonly ConfigObject _source;
     private readonly string _path;
     private readonly EntryErrors _errors;
@@ -157,7 +159,7 @@ internal sealed class EntryFields
     {
         if (Find(name, key) is not { } value || AsMap(value, GetPath(name)) is not { } map) return null;
         return new FreeMap(map.Pairs.Select(pair => KeyValuePair.Create(
-            pair.Key, Free(Only(pair.Value), $"{GetPath(name)}[{pair.Key}]", unpacks: pair.Value is List<object?> { Count: 1 }))));
+            pair.Key, Free(Only(pair.Value), GetPath(name, pair.Key), unpacks: pair.Value is List<object?> { Count: 1 }))));
     }
 
     private object? Free(object? value, string path, bool unpacks)
@@ -169,9 +171,9 @@ internal sealed class EntryFields
                 return null;
             case ConfigObject map:
                 return new FreeMap(map.Pairs.Select(pair => KeyValuePair.Create(
-                    pair.Key, Free(unpacks ? Only(pair.Value) : pair.Value, $"{path}.{pair.Key}", unpacks))));
+                    pair.Key, Free(unpacks ? Only(pair.Value) : pair.Value, Shorten($"{path}.{pair.Key}"), unpacks))));
             case List<object?> list:
-                return (object?[])[.. list.Select((item, i) => Free(item, $"{path}[{i}]", unpacks))];
+                return (object?[])[.. list.Select((item, i) => Free(item, Shorten($"{path}[{i}]"), unpacks))];
             default:
                 return value;
         }
@@ -211,6 +213,11 @@ internal sealed class EntryFields
 
     private string GetPath(string name) => _path.Length == 0 ? name : $"{_path}.{name}";
 
+    private string GetPath(string name, string mapKey) => Shorten($"{GetPath(name)}[{mapKey}]");
+
+    /// <summary>A path is copied for each value below it, so the input's keys must not make it long.</summary>
+    private static string Shorten(string path) => path.Length <= PathLengthMax ? path : $"{path.AsSpan(0, PathLengthMax)}...";
+
     private List<T>? Items<T>(string name, string key, Func<EntryFields, object?, string, T> read)
     {
         object? value = Find(name, key);
@@ -234,7 +241,7 @@ internal sealed class EntryFields
     {
         if (Find(name, key) is not { } value || AsMap(value, GetPath(name)) is not { } map) return null;
         return SortedMap<T>.Create(
-            map.Pairs.Select(pair => KeyValuePair.Create(pair.Key, read(this, pair.Value, $"{GetPath(name)}[{pair.Key}]"))));
+            map.Pairs.Select(pair => KeyValuePair.Create(pair.Key, read(this, pair.Value, GetPath(name, pair.Key)))));
     }
 
     private T? Part<T>(object? value, string path, Func<EntryFields, T> read)

@@ -57,7 +57,7 @@ internal sealed class ApiGatewayRoutes(ProxyContext proxy, IReadOnlyDictionary<s
 
     private JsonObject CreateRoute(HttpRouteConfigEntry route, HttpRouteRule rule, HttpRouteMatch match)
     {
-        IReadOnlyList<HttpRouteService> services = [.. (rule.Services ?? []).Select(each => each with { Weight = rule.GetWeight(each) })];
+        IReadOnlyList<HttpRouteService> services = rule.ApplyWeights() ?? [];
         HttpRouteService? only = services is [var single] ? single : null;
         if (only is null && !services.All(static each => each.Filters is { UrlRewrite: null, RetryFilter: null, TimeoutFilter: null }))
             proxy.Warn($"http-route {route.Name}: a rule with several services uses only their header filters; set others on the rule");

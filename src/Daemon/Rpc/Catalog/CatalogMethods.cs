@@ -8,11 +8,14 @@ namespace Consul.Fast.Daemon.Rpc.Methods;
 /// <summary>The <c>Catalog</c> RPC service.</summary>
 internal static class CatalogMethods
 {
+    /// <summary>Each check that omits its node gets the node's name, so a small request could expand to gigabytes.</summary>
+    private const long CopiedNodeNameMax = 16 << 20;
+
     public static readonly WriteMethod<RegisterRequest, bool> Register = new(
         "Catalog.Register", RpcScheduling.Inline, RegisterRequestCodec.Write, RegisterRequestCodec.Read, ReplyForm.Empty)
     {
         Access = new("node:write, service:write") { IsByService = true },
-        Check = static request => request.NamesPeer ? "cannot register requests with PeerName in them" : null,
+        Check = static request => request.NamesPeer ? "cannot register requests with PeerName in them" : CheckExpansion(request),
         Audit = static (log, request, _) =>
         {
             log.Add("register", "node", request.Node);
@@ -132,4 +135,9 @@ internal static class CatalogMethods
         MatchesPeer = static (found, peer) => PeerLookups.IsFrom(found.Node, peer),
         Conditional = NodeServiceListIdentity.Conditional,
     };
+
+    private static string? CheckExpansion(RegisterRequest request) =>
+        request.Checks is { } checks && (long)request.Node.Length * checks.Count(static check => check is { Node: "" }) > CopiedNodeNameMax
+            ? $"registration is too large: a node name of {request.Node.Length} characters cannot be repeated for {checks.Count} checks"
+            : null;
 }

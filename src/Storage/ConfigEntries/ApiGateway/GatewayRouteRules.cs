@@ -26,9 +26,8 @@ internal static class GatewayRouteRules
                 Method = match.Method.ToUpperInvariant(),
                 Path = match.Path.Match.Length == 0 ? new HttpRoutePathMatch { Match = "prefix", Value = "/" } : match.Path,
             }),
-            Services = EntryLists.Convert(rule.Services, service => service with
+            Services = EntryLists.Convert(rule.ApplyWeights(), static service => service with
             {
-                Weight = rule.GetWeight(service),
                 Filters = service.Filters with { Jwt = null },
             }),
         }),

@@ -88,11 +88,12 @@ public sealed record HttpRouteRule
 
     public IReadOnlyList<HttpRouteService>? Services { get; init; }
 
-    /// <summary>Returns the effective weight of one of the services. Weight 0 drains a service, unless all of them have it.</summary>
-    public long GetWeight(HttpRouteService service)
+    /// <summary>Returns the services with their effective weights. Weight 0 drains a service, unless all of them have it.</summary>
+    public IReadOnlyList<HttpRouteService>? ApplyWeights()
     {
-        ArgumentNullException.ThrowIfNull(service);
-        return service.Weight == 0 && Services?.Any(static other => other.Weight != 0) == true ? 0 : Math.Max(service.Weight, 1);
+        if (Services is null) return null;
+        bool isWeighted = Services.Any(static each => each.Weight != 0);
+        return [.. Services.Select(each => each with { Weight = isWeighted && each.Weight == 0 ? 0 : Math.Max(each.Weight, 1) })];
     }
 }
 

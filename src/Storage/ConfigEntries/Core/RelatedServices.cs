@@ -15,22 +15,22 @@ internal static class RelatedServices
                 services.Add(router.Name);
                 foreach (ServiceRoute route in router.Routes ?? [])
                 {
-                    if (route.Destination is { } destination) services.Add(OrOwn(destination.Service, router.Name));
+                    if (route.Destination is { } destination) AddNamed(services, destination.Service);
                 }
 
                 break;
             case ServiceSplitterConfigEntry splitter:
-                foreach (ServiceSplit split in splitter.Splits ?? []) services.Add(OrOwn(split.Service, splitter.Name));
+                foreach (ServiceSplit split in splitter.Splits ?? []) AddNamed(services, split.Service);
                 services.Remove(splitter.Name);
                 break;
             case ServiceResolverConfigEntry resolver:
-                if (resolver.Redirect is { Peer: "" } redirect) services.Add(OrOwn(redirect.Service, resolver.Name));
+                if (resolver.Redirect is { Peer: "" } redirect) AddNamed(services, redirect.Service);
                 foreach ((_, ServiceResolverFailover failover) in resolver.Failover ?? SortedMap<ServiceResolverFailover>.Empty)
                 {
-                    services.Add(OrOwn(failover.Service, resolver.Name));
+                    AddNamed(services, failover.Service);
                     foreach (ServiceResolverFailoverTarget target in failover.Targets ?? [])
                     {
-                        if (target.Peer.Length == 0) services.Add(OrOwn(target.Service, resolver.Name));
+                        if (target.Peer.Length == 0) AddNamed(services, target.Service);
                     }
                 }
 
@@ -49,5 +49,9 @@ internal static class RelatedServices
         return services;
     }
 
-    private static string OrOwn(string service, string own) => service.Length == 0 ? own : service;
+    /// <summary>An empty name refers to the entry's own service.</summary>
+    private static void AddNamed(SortedSet<string> services, string service)
+    {
+        if (service.Length > 0) services.Add(service);
+    }
 }

@@ -21,9 +21,10 @@ internal static class ServiceSplitterRules
         var seen = new HashSet<ServiceSplit>();
         foreach (ServiceSplit split in splits)
         {
-            var key = new ServiceSplit(0, split.Service.Length == 0 ? entry.Name : split.Service, split.ServiceSubset, split.Namespace);
+            // The entry's name is not hashed for each split, because it may be long.
+            var key = new ServiceSplit(0, split.Service == entry.Name ? "" : split.Service, split.ServiceSubset, split.Namespace);
             if (seen.Add(key)) continue;
-            return $"split destination occurs more than once: service={GoText.Quote(key.Service)}, "
+            return $"split destination occurs more than once: service={GoText.Quote(key.Service.Length == 0 ? entry.Name : key.Service)}, "
                 + $"subset={GoText.Quote(key.ServiceSubset)}, namespace={GoText.Quote(key.Namespace)}";
         }
 
