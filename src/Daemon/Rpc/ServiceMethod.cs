@@ -79,7 +79,11 @@ internal class ServiceMethod<TRequest, TReply>(
 
     /// <summary>The client stub.</summary>
     public RpcMethodCall<TRequest, RpcResult<TReply>> Call { get; private init; } =
-        new(name, writeRequest, readReply) { AddNotices = static (reply, notices) => reply.With(notices) };
+        new(name, writeRequest, readReply)
+        {
+            AddNotices = static (reply, notices) => reply.With(notices),
+            GetCallerLeft = static request => (request as OrderedWrite)?.CallerLeft ?? CancellationToken.None,
+        };
 
     /// <summary>Enables conditional reads, whose replies omit the rows that a client agent holds. Null for other methods.</summary>
     public ConditionalRead<TReply>? Conditional
@@ -156,12 +160,14 @@ internal class ServiceMethod<TRequest, TReply>(
             (request, cancellation) =>
             {
                 if (request is QueryRequest query) query.Cancellation = cancellation;
+                else if (request is OrderedWrite ordered) ordered.CallerLeft = cancellation;
                 return ServeAsync(request, services, sent);
             },
             WriteReply)
         {
             Admission = overload is not null && MayQueue ? new RpcAdmission<TRequest>(overload, PredictCost) : null,
             Blocks = request => AsRead(request) is { MinQueryIndex: > 0 },
+            WatchesCaller = typeof(TRequest).IsAssignableTo(typeof(OrderedWrite)),
             Inspect = (Action<TRequest, IPAddress>?)inspect,
         };
 

@@ -17,6 +17,9 @@ internal interface IRpcStream : IDuplexPipe
     /// <summary>Cancelled when the stream breaks; <c>None</c> if the transport does not detect that during an RPC.</summary>
     CancellationToken Broken => CancellationToken.None;
 
+    /// <summary>Like <see cref="Broken"/>, but also cancelled when the peer half-closes the stream.</summary>
+    CancellationToken InputEnded => CancellationToken.None;
+
     /// <summary>Half-closes the stream after the written data.</summary>
     void Close();
 

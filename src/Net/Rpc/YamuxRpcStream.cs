@@ -20,6 +20,8 @@ internal sealed class YamuxRpcStream(YamuxStream stream) : IRpcStream
 
     public CancellationToken Broken => stream.Failed;
 
+    public CancellationToken InputEnded => stream.InputEnded;
+
     public void Close() => stream.Close();
 
     public void Reset() => stream.Reset();

@@ -184,6 +184,7 @@ public sealed partial class YamuxSession
         {
             if (stream.IsRemoteClosed) return "unexpected flag";
             stream.IsRemoteClosed = true;
+            _ = stream.InputEndedSource?.CancelAsync();
             if (stream.TimedLink.List == _opening) _opening.Remove(stream);
         }
 

@@ -161,6 +161,7 @@ public sealed partial class YamuxSession
     {
         stream.Failure = failure;
         _ = stream.FailedSource?.CancelAsync();
+        _ = stream.InputEndedSource?.CancelAsync();
         Remove(stream);
     }
 

@@ -63,6 +63,16 @@ public sealed class YamuxStream : IDuplexPipe
         }
     }
 
+    /// <summary>Like <see cref="Failed"/>, but also cancelled when the peer closes its direction.</summary>
+    public CancellationToken InputEnded
+    {
+        get
+        {
+            lock (Session.Gate)
+                return Failure is null && !IsRemoteClosed ? (InputEndedSource ??= new()).Token : new CancellationToken(canceled: true);
+        }
+    }
+
     internal YamuxStreamReader Reader { get; }
 
     internal YamuxStreamWriter Writer { get; }
@@ -73,6 +83,8 @@ public sealed class YamuxStream : IDuplexPipe
     internal BlockBuffer Queued { get; }
 
     internal CancellationTokenSource? FailedSource { get; private set; }
+
+    internal CancellationTokenSource? InputEndedSource { get; private set; }
 
     internal long SendWindow { get; set; }
 
@@ -131,6 +143,7 @@ public sealed class YamuxStream : IDuplexPipe
         Id = id;
         Failure = null;
         FailedSource = null;
+        InputEndedSource = null;
         SendWindow = YamuxSession.InitialWindow;
         ReceiveWindow = YamuxSession.InitialWindow;
         IsInbound = inbound;

@@ -5,7 +5,7 @@ namespace Consul.Fast.Storage.Commands;
 
 /// <summary>An intention write, either as a config entry mutation or as a legacy intention record.</summary>
 [ConsulStruct]
-public sealed record IntentionRequest : IIdentifiedWrite, ICommandRequest
+public sealed record IntentionRequest : OrderedWrite, IIdentifiedWrite, ICommandRequest
 {
     public const string Create = "create";
     public const string Update = "update";

@@ -4,7 +4,7 @@ namespace Consul.Fast.Storage.Commands;
 
 /// <summary>PreparedQuery.Apply.</summary>
 [ConsulStruct]
-public sealed record PreparedQueryRequest : IIdentifiedWrite, ICommandRequest
+public sealed record PreparedQueryRequest : OrderedWrite, IIdentifiedWrite, ICommandRequest
 {
     public const string Create = "create";
     public const string Update = "update";

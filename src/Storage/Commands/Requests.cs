@@ -4,7 +4,7 @@ namespace Consul.Fast.Storage.Commands;
 
 /// <summary>Catalog.Register: a node, and optionally a service and checks on it.</summary>
 [ConsulStruct]
-public sealed record RegisterRequest : IIdentifiedWrite, IKeyWrite, ICommandRequest
+public sealed record RegisterRequest : OrderedWrite, IIdentifiedWrite, IKeyWrite, ICommandRequest
 {
     public string Datacenter { get; init; } = "";
 
@@ -59,7 +59,7 @@ public sealed record RegisterRequest : IIdentifiedWrite, IKeyWrite, ICommandRequ
 
 /// <summary>Catalog.Deregister: a service, a check, or (with neither) the whole node.</summary>
 [ConsulStruct]
-public sealed record DeregisterRequest : IIdentifiedWrite, IKeyWrite, ICommandRequest
+public sealed record DeregisterRequest : OrderedWrite, IIdentifiedWrite, IKeyWrite, ICommandRequest
 {
     public string Datacenter { get; init; } = "";
 
@@ -130,7 +130,7 @@ public static class KvsOp
 
 /// <summary>Session.Apply.</summary>
 [ConsulStruct]
-public sealed record SessionRequest : IIdentifiedWrite, IKeyWrite, ICommandRequest
+public sealed record SessionRequest : OrderedWrite, IIdentifiedWrite, IKeyWrite, ICommandRequest
 {
     public const string Create = "create";
     public const string Destroy = "destroy";

@@ -4,7 +4,7 @@ namespace Consul.Fast.Storage.Commands;
 
 /// <summary>Txn.Apply and Txn.Read: operations that are applied atomically.</summary>
 [ConsulStruct]
-public sealed record TxnRequest : IIdentifiedWrite, IKeyWrite, ILeveled, ICommandRequest
+public sealed record TxnRequest : OrderedWrite, IIdentifiedWrite, IKeyWrite, ILeveled, ICommandRequest
 {
     public static readonly StateFeature GetOrEmptyFeature = new(1, "transactions that write and use get-or-empty");
 

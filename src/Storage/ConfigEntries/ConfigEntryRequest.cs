@@ -3,7 +3,7 @@ using Consul.Fast.Storage.Commands;
 namespace Consul.Fast.Storage.ConfigEntries;
 
 /// <summary>ConfigEntry.Apply and ConfigEntry.Delete.</summary>
-public sealed record ConfigEntryRequest : IIdentifiedWrite, ICommandRequest
+public sealed record ConfigEntryRequest : OrderedWrite, IIdentifiedWrite, ICommandRequest
 {
     public const string Upsert = "upsert";
 

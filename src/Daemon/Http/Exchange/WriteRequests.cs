@@ -26,6 +26,7 @@ internal static class WriteRequests
         if (request is IIdentifiedWrite write && method.IgnoresIdempotencyKey?.Invoke(request) != true
             && exchange.IdentifyWrite(method.Credential?.Invoke(request)) is { } id)
             request = (TRequest)write.WithWriteId(id);
+        if (request is OrderedWrite ordered && exchange.Options.Acl.Enabled) ordered.CallerLeft = exchange.Aborted;
         RequestCost? cost = method.PredictCost(request, exchange.Options.Datacenter);
         if (method.MeasureValues is not null && exchange.MustQueue(request, cost) && !await exchange.TryEnterQueueAsync(request, cost))
             return RpcResult<TReply>.Fail(RpcErrors.ClientOverload);

@@ -15,7 +15,7 @@ public sealed class PolicyGetRequest : QueryRequest
 
 /// <summary>Updates a policy, or creates one if it has no ID.</summary>
 [ConsulStruct("ACLPolicySetRequest")]
-public sealed record PolicySetRequest : IIdentifiedWrite
+public sealed record PolicySetRequest : OrderedWrite, IIdentifiedWrite
 {
     public string Datacenter { get; init; } = "";
 
@@ -30,7 +30,7 @@ public sealed record PolicySetRequest : IIdentifiedWrite
 }
 
 [ConsulStruct("ACLPolicyDeleteRequest")]
-public sealed record PolicyDeleteRequest : IIdentifiedWrite
+public sealed record PolicyDeleteRequest : OrderedWrite, IIdentifiedWrite
 {
     public string Datacenter { get; init; } = "";
 
@@ -99,7 +99,7 @@ public sealed class RoleGetRequest : QueryRequest
 
 /// <summary>Updates a role, or creates one if it has no ID.</summary>
 [ConsulStruct("ACLRoleSetRequest")]
-public sealed record RoleSetRequest : IIdentifiedWrite
+public sealed record RoleSetRequest : OrderedWrite, IIdentifiedWrite
 {
     public string Datacenter { get; init; } = "";
 
@@ -114,7 +114,7 @@ public sealed record RoleSetRequest : IIdentifiedWrite
 }
 
 [ConsulStruct("ACLRoleDeleteRequest")]
-public sealed record RoleDeleteRequest : IIdentifiedWrite
+public sealed record RoleDeleteRequest : OrderedWrite, IIdentifiedWrite
 {
     public string Datacenter { get; init; } = "";
 

@@ -67,7 +67,7 @@ public sealed record TokenResponse
 
 /// <summary>A token to create, change or clone.</summary>
 [ConsulStruct("ACLTokenSetRequest")]
-public sealed record TokenSetRequest : IIdentifiedWrite
+public sealed record TokenSetRequest : OrderedWrite, IIdentifiedWrite
 {
     public string Datacenter { get; init; } = "";
 
@@ -87,7 +87,7 @@ public sealed record TokenSetRequest : IIdentifiedWrite
 }
 
 [ConsulStruct("ACLTokenDeleteRequest")]
-public sealed record TokenDeleteRequest : IIdentifiedWrite
+public sealed record TokenDeleteRequest : OrderedWrite, IIdentifiedWrite
 {
     public string Datacenter { get; init; } = "";
 

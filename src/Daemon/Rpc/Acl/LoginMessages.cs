@@ -89,7 +89,7 @@ public sealed class BindingRuleGetRequest : QueryRequest
 
 /// <summary>Updates a binding rule, or creates one if it has no ID.</summary>
 [ConsulStruct("ACLBindingRuleSetRequest")]
-public sealed record BindingRuleSetRequest : IIdentifiedWrite
+public sealed record BindingRuleSetRequest : OrderedWrite, IIdentifiedWrite
 {
     public string Datacenter { get; init; } = "";
 
@@ -104,7 +104,7 @@ public sealed record BindingRuleSetRequest : IIdentifiedWrite
 }
 
 [ConsulStruct("ACLBindingRuleDeleteRequest")]
-public sealed record BindingRuleDeleteRequest : IIdentifiedWrite
+public sealed record BindingRuleDeleteRequest : OrderedWrite, IIdentifiedWrite
 {
     public string Datacenter { get; init; } = "";
 
@@ -158,7 +158,7 @@ public sealed record LoginRequest : IIdentifiedWrite
 
 /// <summary>Destroys a token that was created by a login.</summary>
 [ConsulStruct("ACLLogoutRequest")]
-public sealed record LogoutRequest : IIdentifiedWrite
+public sealed record LogoutRequest : OrderedWrite, IIdentifiedWrite
 {
     public string Datacenter { get; init; } = "";
 

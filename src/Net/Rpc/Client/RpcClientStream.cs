@@ -88,6 +88,14 @@ internal sealed class RpcClientStream
         Leave();
     }
 
+    /// <summary>Closes the sending direction after the request. Thread safe.</summary>
+    public void HalfClose()
+    {
+        if (!TryEnter()) return;
+        _stream.Close();
+        Leave();
+    }
+
     private void Send(RpcPendingCall call, CancellationToken cancellation)
     {
         ValueTask<FlushResult> flush;

@@ -9,10 +9,12 @@ namespace Consul.Fast.Net.Rpc;
 internal abstract class RpcPendingCall : IThreadPoolWorkItem
 {
     private CancellationTokenRegistration _registration;
+    private CancellationTokenRegistration _callerRegistration;
     private RpcClientStream? _stream;
     private int _parties;
     private bool _keepsStream;
     private bool _canceled;
+    private bool _isHalfClosed;
 
     /// <summary>The method's name and header bytes.</summary>
     public abstract RpcName Name { get; }
@@ -24,6 +26,9 @@ internal abstract class RpcPendingCall : IThreadPoolWorkItem
 
     protected string? Error { get; private set; }
 
+    /// <inheritdoc cref="RpcMethodCall{TRequest, TReply}.GetCallerLeft"/>
+    protected abstract CancellationToken CallerLeft { get; }
+
     public abstract void WriteRequest(IBufferWriter<byte> output);
 
     /// <summary>Decodes and stores the reply. Returns false if it is malformed.</summary>
@@ -34,6 +39,7 @@ internal abstract class RpcPendingCall : IThreadPoolWorkItem
     {
         _stream = stream;
         _canceled = false;
+        _isHalfClosed = false;
         _keepsStream = false;
         _parties = 2;
     }
@@ -43,6 +49,8 @@ internal abstract class RpcPendingCall : IThreadPoolWorkItem
     {
         if (cancellation.CanBeCanceled)
             _registration = cancellation.UnsafeRegister(static call => ((RpcPendingCall)call!).Cancel(), this);
+        if (CallerLeft is { CanBeCanceled: true } left)
+            _callerRegistration = left.UnsafeRegister(static call => ((RpcPendingCall)call!).HalfClose(), this);
     }
 
     /// <summary>Signals that the sender is done with the RPC and its stream. May complete the RPC on this thread.</summary>
@@ -98,10 +106,17 @@ internal abstract class RpcPendingCall : IThreadPoolWorkItem
         if (Interlocked.Decrement(ref _parties) != 0) return;
         // Disposing waits for a running cancellation callback, so it cannot hit the next RPC that reuses this object.
         _registration.Dispose();
-        _registration = default;
-        _stream!.GiveBack(_keepsStream);
+        _callerRegistration.Dispose();
+        (_registration, _callerRegistration) = (default, default);
+        _stream!.GiveBack(_keepsStream && !_isHalfClosed);
         _stream = null;
         Complete();
+    }
+
+    private void HalfClose()
+    {
+        _isHalfClosed = true;
+        _stream!.HalfClose();
     }
 
     /// <summary>

@@ -58,6 +58,12 @@ public sealed class RpcCall
         }
     }
 
+    /// <summary>
+    /// Cancelled when the caller cancels the RPC, disconnects, or half-closes its stream. After a half-close, it still waits for the reply.
+    /// Allocates once per stream.
+    /// </summary>
+    public CancellationToken CallerLeft => _stream.InputEnded;
+
     /// <summary>The size of the reply, which is not flushed yet; zero unless the RPC has succeeded.</summary>
     public long ReplyBytes => _hasSucceeded ? _output.UnflushedBytes : 0;
 

@@ -32,6 +32,12 @@ public sealed class RpcMethodCall<TRequest, TReply>
     /// <summary>Attaches the notices of a response header to the reply; null to discard them.</summary>
     public Func<TReply, WriteNotices, TReply>? AddNotices { get; init; }
 
+    /// <summary>
+    /// Returns a token that fires when a request's original caller has left. The RPC's stream is then half-closed, which cancels the
+    /// server's <see cref="RpcCall.CallerLeft"/>, and the RPC still receives its reply. Null if no request has such a token.
+    /// </summary>
+    public Func<TRequest, CancellationToken>? GetCallerLeft { get; init; }
+
     internal RpcName Encoded { get; }
 
     internal RpcPendingCall<TRequest, TReply> Rent(TRequest request)

@@ -47,6 +47,9 @@ public sealed class RpcMethod<TRequest, TReply> : RpcMethod
     /// <summary>Selects the requests that block, and therefore end when their caller leaves. Null for none.</summary>
     public Func<TRequest, bool>? Blocks { get; init; }
 
+    /// <summary>Whether the handler receives <see cref="RpcCall.CallerLeft"/> for a request that does not block.</summary>
+    public bool WatchesCaller { get; init; }
+
     public override ValueTask InvokeAsync(RpcCall call)
     {
         ArgumentNullException.ThrowIfNull(call);
@@ -58,7 +61,9 @@ public sealed class RpcMethod<TRequest, TReply> : RpcMethod
 
     private ValueTask ServeAsync(RpcCall call, TRequest request)
     {
-        ValueTask<RpcResult<TReply>> running = _handle(request, Blocks?.Invoke(request) == true ? call.Abandoned : call.Cancellation);
+        CancellationToken cancellation =
+            Blocks?.Invoke(request) == true ? call.Abandoned : WatchesCaller ? call.CallerLeft : call.Cancellation;
+        ValueTask<RpcResult<TReply>> running = _handle(request, cancellation);
         if (!running.IsCompletedSuccessfully || !call.HasReplyCapacity) return SendReplyLaterAsync(call, request, running);
         SendReply(call, request, running.Result);
         return default;
