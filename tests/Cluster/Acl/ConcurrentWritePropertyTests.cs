@@ -18,20 +18,36 @@ namespace Consul.Fast.Cluster.Tests;
 /// </summary>
 public sealed class ConcurrentWritePropertyTests
 {
-    private const int WritesPerRound = 200;
+    private const int WritesPerRound = 200, WritesPerBurst = 10;
     private const ulong Sender = 1;
+
+    private static readonly TimeSpan SyncTime = TimeSpan.FromMilliseconds(5);
+
+    /// <summary>The tables in which a narrow token has changed a row whose previous change was not committed yet.</summary>
+    private readonly HashSet<string> _sharedTables = [];
 
     private readonly List<(Authorizer Token, Task<string> Request)> _sent = [];
 
-    [Fact]
-    public Task Every_changed_row_is_writable_by_the_token() =>
-        RunAsync(int.Parse(Environment.GetEnvironmentVariable("CONSUL_FAST_TEST_SEED") ?? "1", CultureInfo.InvariantCulture), rounds: 12);
+    private static int Seed => int.Parse(Environment.GetEnvironmentVariable("CONSUL_FAST_TEST_SEED") ?? "1", CultureInfo.InvariantCulture);
 
     [Fact]
+    public Task Every_changed_row_is_writable_by_the_token() => RunAsync(Seed, rounds: 12, isHot: false);
+
+    [Fact]
+    public async Task The_same_holds_for_writes_that_share_a_commit()
+    {
+        await RunAsync(Seed, rounds: 16, isHot: true);
+        Assert.Superset(new HashSet<string> { "check", "config", "node", "service" }, _sharedTables);
+    }
+
+    [Theory]
     [Trait("Suite", "Long")]
-    public Task The_same_holds_for_a_longer_run() => RunAsync(seed: 2, rounds: 48);
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task The_same_holds_for_a_longer_run(bool isHot) => RunAsync(seed: 2, rounds: 48, isHot);
 
-    private Task RunAsync(int seed, int rounds) => VirtualCluster.RunAsync(seed, async cluster =>
+    /// <param name="isHot">Whether the writes come in bursts that differ in few choices, and therefore mostly select the same records.</param>
+    private Task RunAsync(int seed, int rounds, bool isHot) => VirtualCluster.RunAsync(seed, async cluster =>
     {
         var random = new Random(seed);
         ClusterAgent[] servers = await AclCluster.StartAsync(cluster, 3);
@@ -42,15 +58,17 @@ public sealed class ConcurrentWritePropertyTests
         {
             ClusterAgent leader = await cluster.AgreeOnLeaderAsync(3), follower = cluster.FindFollower(leader);
             ClusterState state = leader.Server.Store.Current;
-            var writes = new CollidingWrites(() => state, random);
+            var choices = new RepeatedChoices(random);
+            var writes = new CollidingWrites(() => state, choices);
             if (round % 4 == 3) await RestartAsync(servers);
-            foreach (ClusterAgent server in servers) server.DiskDelay = TimeSpan.FromMilliseconds(5);
+            foreach (ClusterAgent server in servers) server.DiskDelay = SyncTime;
             for (int i = 0; i < WritesPerRound; i++)
             {
                 (string secret, Authorizer authorizer) = tokens[random.Next(tokens.Count)];
+                choices.BeginWrite(isRepeated: isHot && i % WritesPerBurst > 0);
                 var id = new WriteId { High = Sender, Low = (ulong)_sent.Count };
                 _sent.Add((authorizer, writes.SendAsync(follower.Server.Services, secret, id)));
-                if (i % 10 == 0) await cluster.Delay(TimeSpan.FromMilliseconds(random.Next(20)));
+                if (i % WritesPerBurst == WritesPerBurst - 1) await cluster.Delay(TimeSpan.FromMilliseconds(random.Next(20)));
                 if (i != WritesPerRound / 2) continue;
                 if (round % 4 == 1) await leader.Server.Consensus.TransferLeadershipAsync();
                 if (round % 4 == 2) await RestartAsync(leader);
@@ -69,10 +87,10 @@ public sealed class ConcurrentWritePropertyTests
         foreach (ClusterAgent server in servers) await server.StartAsync();
     }
 
-    private static WriteId? ReadId(LogEntry entry)
+    private static CommandOrigin? ReadOrigin(LogEntry entry)
     {
         var reader = new MsgPackReader(entry.Data.Span[1..]);
-        return entry.Data.Span[0] == (byte)CommandType.Envelope ? CommandOriginCodec.Read(ref reader).WriteId : null;
+        return entry.Data.Span[0] == (byte)CommandType.Envelope ? CommandOriginCodec.Read(ref reader) : null;
     }
 
     /// <returns>The number of writes with a narrow token that have changed a row.</returns>
@@ -81,20 +99,48 @@ public sealed class ConcurrentWritePropertyTests
         using var timers = new TimerWheel(cluster.Time);
         var store = new StateStore(new WatchHub(timers), cluster.Time);
         int changes = 0;
+        var proposedAt = new Dictionary<string, long>();
         for (ulong index = 1; index <= leader.Server.Consensus.Status.AppliedIndex; index++)
         {
             Assert.True(leader.RaftLog.TryRead(index, out LogEntry entry));
             if (entry.Type != EntryType.Command) continue;
             ClusterState before = store.Current;
             store.Apply([entry], new object?[1]);
-            if (ReadId(entry) is not { High: Sender } id) continue;
+            if (ReadOrigin(entry) is not { WriteId: { High: Sender } id } origin) continue;
             (Authorizer token, Task<string> request) = _sent[(int)id.Low];
-            if (token == Authorizer.ManageAll) continue;
             var change = new StateChange(before, store.Current, token) { IsConcurrent = true };
+            foreach (string row in change.Rows)
+            {
+                bool isShared = origin.UnixMilliseconds - proposedAt.GetValueOrDefault(row) < SyncTime.TotalMilliseconds;
+                if (isShared && token != Authorizer.ManageAll) _sharedTables.Add(row.Split(' ')[0]);
+                proposedAt[row] = origin.UnixMilliseconds;
+            }
+
+            if (token == Authorizer.ManageAll) continue;
             Assert.False(change.Unauthorized.Any(), $"entry {index}: {await request}\nchanged\n{string.Join('\n', change.Unauthorized)}");
             if (change.Rows.Any()) changes++;
         }
 
         return changes;
+    }
+
+    /// <summary>Repeats the choices of a burst's first write, except for a few.</summary>
+    private sealed class RepeatedChoices(Random random) : Random
+    {
+        private readonly List<double> _first = [];
+        private int _position;
+
+        public void BeginWrite(bool isRepeated)
+        {
+            _position = 0;
+            if (!isRepeated) _first.Clear();
+        }
+
+        protected override double Sample()
+        {
+            if (_position == _first.Count) _first.Add(random.NextDouble());
+            double repeated = _first[_position++];
+            return random.Next(6) == 0 ? random.NextDouble() : repeated;
+        }
     }
 }

@@ -13,8 +13,11 @@ namespace Consul.Fast.Daemon.Server.Forwarding;
 /// </summary>
 internal sealed class LeaderWrites(IServerContext server, LeaderGate gate, WriteFences fences)
 {
-    /// <summary>A write that has waited this long for its turn fails, so that a backlog without callers ends quickly.</summary>
+    /// <summary>A write that has waited this long for its turn fails.</summary>
     private static readonly TimeSpan TurnTimeout = TimeSpan.FromSeconds(30);
+
+    /// <summary>The timeout if the caller has left. It is not zero, because a client that has only half-closed looks the same.</summary>
+    private static readonly TimeSpan AbandonedTurnTimeout = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
 
@@ -98,12 +101,13 @@ internal sealed class LeaderWrites(IServerContext server, LeaderGate gate, Write
         WriteOrder order, bool isOpen, TRequest request, Func<TRequest, ValueTask<RpcResult<TReply>>> write)
     {
         // A lookup in the primary datacenter must not delay other writes. The ACL check resolves the token again, after the wait.
-        if (!isOpen && (await server.Tokens.ResolveAsync(((IDatacenterRequest)request!).Token)).Error is { } unresolved)
-            return RpcResult<TReply>.Fail(unresolved);
+        ResolvedToken? caller = isOpen ? null : await server.Tokens.ResolveAsync(((IDatacenterRequest)request!).Token);
+        if (caller?.Error is { } unresolved) return RpcResult<TReply>.Fail(unresolved);
         long start = server.Time.GetTimestamp();
-        using WriteOrder.Turn turn = await order.WaitAsync(request!);
+        using WriteOrder.Turn turn = await order.WaitAsync(request!, caller?.Authorizer ?? Authorizer.DenyAll);
         if (!gate.IsCurrent) return RpcResult<TReply>.Fail(RpcErrors.NoLeader);
-        if (server.Time.GetElapsedTime(start) > TurnTimeout) return RpcResult<TReply>.Fail(RaftErrors.EnqueueTimeout);
+        TimeSpan timeout = request is OrderedWrite { CallerLeft.IsCancellationRequested: true } ? AbandonedTurnTimeout : TurnTimeout;
+        if (server.Time.GetElapsedTime(start) > timeout) return RpcResult<TReply>.Fail(RaftErrors.EnqueueTimeout);
         ValueTask<RpcResult<TReply>> running = write(request);
         turn.MarkStarted();
         return await running;

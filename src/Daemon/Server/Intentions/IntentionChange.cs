@@ -13,11 +13,11 @@ using Consul.Fast.Storage.State;
 namespace Consul.Fast.Daemon.Server.Intentions;
 
 /// <summary>
-/// The result of validating an intention request: a mutation that writes or deletes a source of a config entry, no mutation if the request
-/// is a no-op, or an error.
+/// The result of validating an intention request: a mutation that writes or deletes a source of a config entry, or an error.
 /// </summary>
 /// <param name="Id">The intention's ID, if it is addressed by ID.</param>
-internal readonly record struct IntentionChange(IntentionMutation? Mutation, string Id = "", string? Error = null)
+/// <param name="IsNoOp">Whether the mutation deletes an intention that is not stored.</param>
+internal readonly record struct IntentionChange(IntentionMutation? Mutation, string Id = "", string? Error = null, bool IsNoOp = false)
 {
     private const string NoNamespaces = "Namespaces is a Consul Enterprise feature";
 
@@ -55,6 +55,10 @@ internal readonly record struct IntentionChange(IntentionMutation? Mutation, str
         string table = state.HasIntentionEntries(watches: null) ? "config entry" : "intention";
         return (null, $"failed {table} lookup: index error: {malformed}");
     }
+
+    /// <summary>Returns the name of the config entry that a request's intention selects, by its ID or by its destination.</summary>
+    public static string FindDestination(ClusterState state, Intention intention) =>
+        ((intention.Id.Length > 0 ? Find(state, intention.Id).Found : null) ?? intention).DestinationName;
 
     private static IntentionChange Create(ClusterState state, Authorizer authorizer, Intention intention, GoTime now)
     {
@@ -116,7 +120,7 @@ internal readonly record struct IntentionChange(IntentionMutation? Mutation, str
         if (intention.DestinationName.Length == 0) missing.Add("DestinationName is missing");
         if (missing.Count > 0) return Reject($"Intention lookup failed: {ErrorList.Format(missing)}");
         Intention? stored = state.IntentionBetween(intention.SourceName, intention.DestinationName, watches: null).Value;
-        return new IntentionChange(stored is null ? null : Named(intention, value: null));
+        return new IntentionChange(Named(intention, value: null), IsNoOp: stored is null);
     }
 
     private static IntentionChange DeleteById(ClusterState state, Authorizer authorizer, string id)

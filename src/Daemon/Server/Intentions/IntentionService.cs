@@ -37,12 +37,15 @@ internal sealed class IntentionService(IServerContext server, BlockingQuery quer
 
     private async ValueTask<RpcResult<string>> ApplyAsync(IntentionRequest request, Authorizer authorizer, WriteAttempt attempt)
     {
+        string destination = IntentionChange.FindDestination(server.Store.Current, request.Intention ?? new Intention());
+        bool isSettled = !commands.PendingEntries.MayChange(ConfigEntryKinds.ServiceIntentions, destination);
         ClusterState state = server.Store.Current;
         if (!state.HasIntentionEntries(watches: null)) return RpcResult<string>.Fail(IntentionGate.NotMigrated);
         if (request.Mutation is not null) return RpcResult<string>.Fail("Mutation field is internal only and must not be set via RPC");
         var change = IntentionChange.From(state, authorizer, request, GoTime.From(server.Time.GetUtcNow().UtcDateTime));
         if (change.Error is { } rejection) return RpcResult<string>.Fail(rejection);
-        if (change.Mutation is null) return await commands.SkipAsync(attempt, "");
+        if (change.IsNoOp && isSettled) return await commands.SkipAsync(attempt, "");
+        using PendingEntries.Registration pending = commands.PendingEntries.Add(ConfigEntryKinds.ServiceIntentions, destination);
         ProposalResult result = await commands.ProposeAsync(
             request with { Intention = null, Mutation = change.Mutation }, attempt.Returning(change.Id));
         if (result.Value is ApplyError invalid && request.Intention is { } intention && IntentionList.HasNewerConditions(intention))

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
 using Consul.Fast.Consensus;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
@@ -27,8 +28,11 @@ internal sealed class CommandProposer(
 
     public CommandEnvelopes? Envelopes => envelopes;
 
+    public PendingEntries PendingEntries { get; } = new();
+
     /// <summary>Orders one of the leader's own writes with those of clients, which <see cref="Forwarding.LeaderWrites"/> orders.</summary>
-    public ValueTask<WriteOrder.Turn> WaitForTurnAsync(ICommandRequest request) => order?.WaitAsync(request) ?? default;
+    public ValueTask<WriteOrder.Turn> WaitForTurnAsync(ICommandRequest request) =>
+        order?.WaitAsync(request, Authorizer.ManageAll) ?? default;
 
     /// <summary>
     /// Returns the result of an earlier attempt of a write, or null. A service needs this only if it would reject the retry because of what

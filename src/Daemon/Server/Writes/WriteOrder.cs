@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Storage.State;
 using Microsoft.Extensions.ObjectPool;
 
@@ -11,7 +12,6 @@ namespace Consul.Fast.Daemon.Server;
 /// </summary>
 internal sealed class WriteOrder(StateStore store)
 {
-    private const int Exclusive = -1;
     private const int PooledMax = 1024;
 
     /// <summary>The claims of a larger write are not reused, because their table never shrinks.</summary>
@@ -22,11 +22,11 @@ internal sealed class WriteOrder(StateStore store)
     private readonly Lock _gate = new();
     private readonly DefaultObjectPool<RecordClaims> _pool = new(new DefaultPooledObjectPolicy<RecordClaims>(), PooledMax);
 
-    /// <summary>For each locked record, the number of shared locks, or <see cref="Exclusive"/>.</summary>
-    private readonly Dictionary<int, int> _locks = [];
+    /// <summary>The records that have a holder.</summary>
+    private readonly Dictionary<long, RecordLock> _locks = [];
 
     /// <summary>For each record, the waiting writes that later writes must not overtake. No queue is empty.</summary>
-    private readonly Dictionary<int, SortedSet<Waiter>> _queues = [];
+    private readonly Dictionary<long, SortedSet<Waiter>> _queues = [];
 
     /// <summary>The waiting writes that the start or end of a turn may have unblocked.</summary>
     private readonly SortedSet<Waiter> _candidates = new(ByArrival);
@@ -35,14 +35,15 @@ internal sealed class WriteOrder(StateStore store)
     private long _arrivals;
 
     /// <summary>Waits until all earlier writes that conflict with a request have ended.</summary>
-    public ValueTask<Turn> WaitAsync(object request)
+    /// <param name="authorizer">The caller's permissions, which decide whether the write can share a lock.</param>
+    public ValueTask<Turn> WaitAsync(object request, Authorizer authorizer)
     {
         RecordClaims claims = _pool.Get();
         lock (_gate)
         {
-            if (TryLock(request, claims, ++_arrivals)) return new(new Turn(this, claims, waiter: null));
-            var waiter = new Waiter(request, claims, _arrivals);
-            Enqueue(waiter);
+            if (TryLock(request, authorizer, claims, ++_arrivals)) return new(new Turn(this, claims, waiter: null));
+            var waiter = new Waiter(request, authorizer, claims, _arrivals);
+            Enqueue(waiter, retained: []);
             return new(waiter.Task);
         }
     }
@@ -55,31 +56,30 @@ internal sealed class WriteOrder(StateStore store)
     }
 
     /// <summary>A write's records depend on the state, so each attempt finds them again, in a state that has all ended writes.</summary>
-    private bool TryLock(object request, RecordClaims claims, long arrival)
+    private bool TryLock(object request, Authorizer authorizer, RecordClaims claims, long arrival)
     {
-        WriteConflicts.Find(request, store.Current, claims);
-        foreach ((int record, ClaimMode mode) in claims)
+        WriteConflicts.Find(request, authorizer, store.Current, claims);
+        foreach ((long record, Claim claim) in claims)
         {
-            if (IsBlocked(record, mode, arrival)) return false;
+            if (IsBlocked(record, claim, arrival)) return false;
         }
 
-        foreach ((int record, ClaimMode mode) in claims)
-            _locks[record] = mode == ClaimMode.Replace ? Exclusive : _locks.GetValueOrDefault(record) + 1;
+        foreach ((long record, Claim claim) in claims) _locks[record] = _locks.GetValueOrDefault(record).With(claim);
         return true;
     }
 
-    private bool IsBlocked(int record, ClaimMode mode, long arrival) =>
-        (_locks.TryGetValue(record, out int holders) && (mode == ClaimMode.Replace || holders == Exclusive))
-        || FindFirst(record)?.Arrival < arrival;
+    private bool IsBlocked(long record, Claim claim, long arrival) =>
+        (_locks.TryGetValue(record, out RecordLock held) && !held.Admits(claim)) || FindFirst(record)?.Arrival < arrival;
 
-    private Waiter? FindFirst(int record) => _queues.GetValueOrDefault(record)?.Min;
+    private Waiter? FindFirst(long record) => _queues.GetValueOrDefault(record)?.Min;
 
     /// <summary>A write does not queue for a record that it could read now, so that it does not delay the record's other readers.</summary>
-    private void Enqueue(Waiter waiter)
+    /// <param name="retained">The records for which it queues nevertheless.</param>
+    private void Enqueue(Waiter waiter, List<long> retained)
     {
-        foreach ((int record, ClaimMode mode) in waiter.Claims)
+        foreach ((long record, Claim claim) in waiter.Claims)
         {
-            if (mode == ClaimMode.Read && !IsBlocked(record, mode, waiter.Arrival)) continue;
+            if (claim.Mode == ClaimMode.Read && !IsBlocked(record, claim, waiter.Arrival) && !retained.Contains(record)) continue;
             (CollectionsMarshal.GetValueRefOrAddDefault(_queues, record, out _) ??= new(ByArrival)).Add(waiter);
             waiter.Queues.Add(record);
         }
@@ -89,9 +89,11 @@ internal sealed class WriteOrder(StateStore store)
     {
         lock (_gate)
         {
-            foreach ((int record, ClaimMode mode) in claims)
+            foreach ((long record, _) in claims)
             {
-                if (mode != ClaimMode.Replace && --_locks[record] > 0) continue;
+                ref RecordLock held = ref CollectionsMarshal.GetValueRefOrNullRef(_locks, record);
+                held = held with { Holders = held.Holders - 1 };
+                if (held.Holders > 0) continue;
                 _locks.Remove(record);
                 if (FindFirst(record) is { } first) _candidates.Add(first);
             }
@@ -119,7 +121,8 @@ internal sealed class WriteOrder(StateStore store)
         {
             _candidates.Remove(waiter);
             if (waiter.Task.IsCompleted) continue;
-            if (TryLock(waiter.Request, waiter.Claims, waiter.Arrival)) waiter.SetResult(new Turn(this, waiter.Claims, waiter));
+            if (TryLock(waiter.Request, waiter.Authorizer, waiter.Claims, waiter.Arrival))
+                waiter.SetResult(new Turn(this, waiter.Claims, waiter));
             else UpdateQueues(waiter, isWaiting: true);
         }
     }
@@ -127,16 +130,18 @@ internal sealed class WriteOrder(StateStore store)
     /// <summary>Moves a write to the queues of its current claims, or to none. Each successor that is then first is a candidate.</summary>
     private void UpdateQueues(Waiter waiter, bool isWaiting)
     {
-        List<int> previous = waiter.Queues;
+        List<long> previous = waiter.Queues;
         waiter.Queues = [];
-        foreach (int record in previous)
+        foreach (long record in previous)
         {
             _queues[record].Remove(waiter);
             if (_queues[record].Count == 0) _queues.Remove(record);
         }
 
-        if (isWaiting) Enqueue(waiter);
-        foreach (int record in previous)
+        // Only the first retry gives up places. Otherwise the writers of two records that it reads could overtake it in turn, forever.
+        if (isWaiting) Enqueue(waiter, retained: waiter.WasRetried ? previous : []);
+        waiter.WasRetried = true;
+        foreach (long record in previous)
         {
             if (FindFirst(record) is { } first && first.Arrival > waiter.Arrival) _candidates.Add(first);
         }
@@ -159,16 +164,20 @@ internal sealed class WriteOrder(StateStore store)
         }
     }
 
-    internal sealed class Waiter(object request, RecordClaims claims, long arrival)
+    internal sealed class Waiter(object request, Authorizer authorizer, RecordClaims claims, long arrival)
         : TaskCompletionSource<Turn>(TaskCreationOptions.RunContinuationsAsynchronously)
     {
         public object Request => request;
+
+        public Authorizer Authorizer => authorizer;
 
         public RecordClaims Claims => claims;
 
         public long Arrival => arrival;
 
         /// <summary>The records in whose queues the write waits.</summary>
-        public List<int> Queues { get; set; } = [];
+        public List<long> Queues { get; set; } = [];
+
+        public bool WasRetried { get; set; }
     }
 }

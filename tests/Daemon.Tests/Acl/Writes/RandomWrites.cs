@@ -149,7 +149,8 @@ internal sealed class RandomWrites
     private Node Node()
     {
         string name = Pick(Nodes);
-        return new Node { Id = Maybe(State.FindNodeByName(name)?.Id) ?? Pick(s_nodeIds), Name = name, Address = "10.0.0.1" };
+        string address = Pick("10.0.0.1", "10.0.0.1", "10.0.0.1", "10.0.0.2");
+        return new Node { Id = Maybe(State.FindNodeByName(name)?.Id) ?? Pick(s_nodeIds), Name = name, Address = address };
     }
 
     private NodeService Service()

@@ -68,14 +68,20 @@ internal sealed class ConfigEntryService(IServerContext server, BlockingQuery qu
         if (!server.Config.ApiVersion.StoresEmptySplitHeaders && server.Store.Current.Level == 0)
             entry = ConfigEntryRules.WithoutEmptyHeaders(entry);
         if (ConfigEntryRules.Check(entry) is { } error) return Reject(entry, error);
-        foreach (string warning in ConfigEntryRules.Warnings(entry)) ConfigEntryLog.Warning(logger, warning);
         if (!ConfigEntryAuthorization.MayWrite(authorizer, entry, Stored(entry)) || !_escapeHatches.Allows(authorizer, entry))
             return Deny(entry);
+        foreach (string warning in ConfigEntryRules.Warnings(entry)) ConfigEntryLog.Warning(logger, warning);
         if ((SubsetFilters.Check(entry) ?? CheckPermissive(entry)) is { } invalid) return Reject(entry, invalid);
         if (EnvoyEntryRules.Check(entry, Stored(entry)) is { } unusable) return Reject(entry, unusable);
         if (CheckExports(entry, proposed: entry) is { } unexportable) return RpcResult<bool>.Fail(unexportable);
         // An unchanged entry succeeds without a write, even if the caller's CAS index does not match.
-        if (Stored(entry) is { } stored && ConfigEntryRules.Same(stored, entry)) return await commands.SkipAsync(attempt, true);
+        if (!commands.PendingEntries.MayChange(entry.EntryKind, entry.Name, except: entry)
+            && Stored(entry) is { } stored && ConfigEntryRules.Same(stored, entry))
+        {
+            return await commands.SkipAsync(attempt, true);
+        }
+
+        using PendingEntries.Registration pending = commands.PendingEntries.Add(entry.EntryKind, entry.Name, entry);
         string op = request.Op == ConfigEntryRequest.UpsertCas ? request.Op : ConfigEntryRequest.Upsert;
         ProposalResult result = await commands.ProposeAsync(request with { Op = op, Entry = entry }, attempt);
         if (result.Value is true && InactiveSettings.Describe(entry) is { } inactive) ConfigEntryLog.Warning(logger, inactive);
@@ -89,11 +95,14 @@ internal sealed class ConfigEntryService(IServerContext server, BlockingQuery qu
         IConfigEntry entry = ConfigEntryRules.Normalize(request.Entry);
         if (!ConfigEntryAuthorization.MayWrite(authorizer, entry, Stored(entry))) return Deny(entry);
         bool isConditional = request.Op == ConfigEntryRequest.DeleteCas;
-        if (Stored(entry) is not { } stored || (isConditional && stored.ModifyIndex != entry.ModifyIndex))
-            return await commands.SkipAsync(attempt, false);
+        bool isNoOp = isConditional
+            ? Stored(entry)?.ModifyIndex != entry.ModifyIndex
+            : !commands.PendingEntries.MayChange(entry.EntryKind, entry.Name) && Stored(entry) is null;
+        if (isNoOp) return await commands.SkipAsync(attempt, false);
         if (CheckExports(entry, proposed: null) is { } unexportable) return RpcResult<bool>.Fail(unexportable);
         string op = isConditional ? request.Op : ConfigEntryRequest.Delete;
         if (!isConditional) attempt = attempt.Returning(false);
+        using PendingEntries.Registration pending = commands.PendingEntries.Add(entry.EntryKind, entry.Name);
         return Outcome(entry, await commands.ProposeAsync(request with { Op = op, Entry = entry }, attempt));
     }
 
