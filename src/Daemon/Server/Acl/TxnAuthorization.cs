@@ -10,8 +10,10 @@ namespace Consul.Fast.Daemon.Server.Acl;
 /// Authorizes a transaction's operations and filters its results. Catalog records and sessions are authorized against their stored owner,
 /// which the request may misstate or omit.
 /// </summary>
+/// <param name="services">The result of <see cref="IndexServices"/>.</param>
 internal readonly struct TxnAuthorization(
-    Authorizer authorizer, ClusterState state, IReadOnlyList<TxnOp> ops, EscapeHatchAuthorization escapeHatches)
+    Authorizer authorizer, ClusterState state, Dictionary<(string Node, string Id), NodeService>? services,
+    EscapeHatchAuthorization escapeHatches)
 {
     private CatalogAuthorization Catalog => new(authorizer, state);
 
@@ -20,8 +22,21 @@ internal readonly struct TxnAuthorization(
 
     /// <summary>Returns the error for a denied operation, which names the missing permission.</summary>
     public string Explain(TxnOp op, ResolvedToken caller) => Denial.Evaluate(
-        caller, (state, ops, escapeHatches, op),
-        static (recording, txn) => new TxnAuthorization(recording, txn.state, txn.ops, txn.escapeHatches).Allows(txn.op));
+        caller, (state, services, escapeHatches, op),
+        static (recording, txn) => new TxnAuthorization(recording, txn.state, txn.services, txn.escapeHatches).Allows(txn.op));
+
+    /// <summary>Returns the first write of each service instance in a transaction, or null if it writes none.</summary>
+    public static Dictionary<(string Node, string Id), NodeService>? IndexServices(IReadOnlyList<TxnOp> ops)
+    {
+        Dictionary<(string Node, string Id), NodeService>? written = null;
+        for (int i = 0; i < ops.Count; i++)
+        {
+            if (ops[i].Service is { Verb: not KvsOp.Get } write)
+                (written ??= []).TryAdd((write.Node.ToUpperInvariant(), write.Service.Id), write.Service);
+        }
+
+        return written;
+    }
 
     /// <summary>Filters out results that the caller may not read, including the results of writes.</summary>
     public static TxnResponse Shown(Authorizer authorizer, TxnResponse response)
@@ -79,19 +94,8 @@ internal readonly struct TxnAuthorization(
         authorizer.MayWrite(AccessResource.Session, (state.Session(op.Session.Id, watches: null).Value ?? op.Session).Node);
 
     /// <summary>Returns the check's service if this transaction writes it. That operation has its own ACL check.</summary>
-    private NodeService? FindWrittenService(HealthCheck check)
-    {
-        foreach (TxnOp op in ops)
-        {
-            if (op.Service is { Verb: not KvsOp.Get } write && write.Service.Id == check.ServiceId
-                && write.Node.Equals(check.Node, StringComparison.OrdinalIgnoreCase))
-            {
-                return write.Service;
-            }
-        }
-
-        return null;
-    }
+    private NodeService? FindWrittenService(HealthCheck check) =>
+        services?.GetValueOrDefault((check.Node.ToUpperInvariant(), check.ServiceId));
 
     private static bool IsDelete(string verb) => verb.StartsWith("delete", StringComparison.Ordinal);
 }

@@ -54,6 +54,14 @@ public sealed class DeniedWriteCostTests
         Assert.Equal(ops.Length, (await MeasureAsync(agent.Server, TxnMethods.Apply, new TxnRequest { Ops = ops })).Value.Errors!.Count);
     }
 
+    [Fact]
+    public async Task Transaction_with_many_checks()
+    {
+        await using GuardedAgent agent = await GuardedAgent.StartAsync();
+        TxnOp[] ops = Repeat(Items, static _ => new TxnOp { Check = new(KvsOp.Set, new HealthCheck { Node = "n", CheckId = "c" }) });
+        Assert.Equal(ops.Length, (await MeasureAsync(agent.Server, TxnMethods.Apply, new TxnRequest { Ops = ops })).Value.Errors!.Count);
+    }
+
     [Theory]
     [InlineData(ConfigEntryKinds.ServiceSplitter)]
     [InlineData(ConfigEntryKinds.HttpRoute)]
