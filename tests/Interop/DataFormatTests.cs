@@ -2,15 +2,28 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Interop.Tests;
 
-/// <summary>Runs 0.2.0, the last release without FASTER snapshots, on a data directory that this binary has created.</summary>
+/// <summary>Runs earlier releases on a data directory that this binary has created.</summary>
 public sealed class DataFormatTests
 {
-    private const string Release = "c8cdda15";
+    /// <summary>Release 0.2.0, the last one without FASTER snapshots.</summary>
+    private const string FlatSnapshotRelease = "c8cdda15";
 
     [PeerFact(EarlierVersion.Name)]
+    public async Task Newest_release_opens_a_new_directory_and_its_snapshots()
+    {
+        using Agent agent = await CreateDirectoryAndRollBackAsync(UpgradeTests.NewestRelease, config: null);
+        // A server skips a snapshot that it cannot read, if its log covers that snapshot.
+        CommandResult verify = await CommandResult.Create(["snapshot", "verify", agent.DataDir], program: agent.Program);
+        Assert.True(verify.Exit == 0, verify.ToString());
+        await agent.RestartAsync();
+        Assert.Equal("blue", (await agent.Api.Get("/v1/kv/color?raw")).Text);
+    }
+
+    [PeerFact(EarlierVersion.Name)]
+    [Trait("Suite", "Release")]
     public async Task Earlier_release_rejects_a_new_directory_and_its_snapshots_by_their_version()
     {
-        using Agent agent = await CreateDirectoryAndRollBackAsync(config: null);
+        using Agent agent = await CreateDirectoryAndRollBackAsync(FlatSnapshotRelease, config: null);
         agent.Start();
         Assert.Equal(1, await agent.WaitForExit());
         Assert.Contains("written by a newer version (format 7, this binary supports 6)", agent.Output.Text, StringComparison.Ordinal);
@@ -21,15 +34,16 @@ public sealed class DataFormatTests
     }
 
     [PeerFact(EarlierVersion.Name)]
+    [Trait("Suite", "Release")]
     public async Task Earlier_release_opens_a_directory_that_was_created_with_a_cap()
     {
-        using Agent agent = await CreateDirectoryAndRollBackAsync("""{"max_state_level":4}""");
+        using Agent agent = await CreateDirectoryAndRollBackAsync(FlatSnapshotRelease, """{"max_state_level":4}""");
         await agent.RestartAsync();
         Assert.Equal("blue", (await agent.Api.Get("/v1/kv/color?raw")).Text);
     }
 
     /// <summary>Returns a stopped server that has a Raft snapshot, and whose next start runs the earlier release.</summary>
-    private static async Task<Agent> CreateDirectoryAndRollBackAsync(string? config)
+    private static async Task<Agent> CreateDirectoryAndRollBackAsync(string release, string? config)
     {
         Agent agent = await Agent.StartAsync(new AgentOptions { Config = config });
         try
@@ -37,7 +51,7 @@ public sealed class DataFormatTests
             (await agent.Api.Put("/v1/kv/color", "blue")).Expect(200);
             (await agent.Api.Get("/v1/snapshot")).Expect(200);
             await agent.KillAsync();
-            agent.Program = EarlierVersion.GetProgram(Release);
+            agent.Program = EarlierVersion.GetProgram(release);
             return agent;
         }
         catch

@@ -9,10 +9,10 @@ namespace Consul.Fast.Interop.Tests;
 public sealed class UpgradeTests
 {
     /// <summary>The last commit in <c>.ci/releases.txt</c>.</summary>
-    internal const string NewestRelease = "c8cdda15";
+    internal const string NewestRelease = "76ed4ae1";
 
     /// <summary>The highest state level of <see cref="NewestRelease"/>.</summary>
-    internal const int NewestLevel = 4;
+    internal const int NewestLevel = 5;
 
     private const string Config = """
         {"gossip_lan":{"gossip_interval":"20ms","probe_interval":"200ms","probe_timeout":"100ms","suspicion_mult":2},
@@ -29,6 +29,7 @@ public sealed class UpgradeTests
     [InlineData("f12deffd", 1)]
     [InlineData("f12deffd", 2)]
     [InlineData("318918bd", 3)]
+    [InlineData("c8cdda15", 4)]
     public Task Older_releases_upgrade_in_the_same_way(string release, int level) =>
         Rolling_upgrade_loses_no_acknowledged_writes_and_can_be_rolled_back(release, level);
 

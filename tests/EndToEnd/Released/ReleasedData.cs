@@ -10,7 +10,7 @@ namespace Consul.Fast.EndToEnd.Tests.Released;
 internal sealed class ReleasedData
 {
     public const string Level0 = "f12deffd/level0", Level1 = "f12deffd/level1", Level2 = "f12deffd", Level3 = "318918bd";
-    public const string Level4 = "c8cdda15";
+    public const string Level4 = "c8cdda15", Level5 = "76ed4ae1";
 
     private const string DefaultAddress = "127.0.39.1", TokenFile = "cluster/admin/management.token";
 
@@ -18,14 +18,14 @@ internal sealed class ReleasedData
     private static readonly TimeSpan s_deadline = TimeSpan.FromSeconds(20);
 
     private readonly string _folder = Leftovers.NewFolder("released");
+    private readonly string _release;
 
     /// <param name="release">The name of the archive, optionally followed by a slash and a folder in it.</param>
     public ReleasedData(string release)
     {
+        _release = release;
         string[] parts = release.Split('/');
-        using FileStream file = File.OpenRead(Path.Combine(AppContext.BaseDirectory, "Released", $"{parts[0]}.tar.gz"));
-        using var plain = new GZipStream(file, CompressionMode.Decompress);
-        TarFile.ExtractToDirectory(plain, _folder, overwriteFiles: false);
+        Extract(parts[0], parts.ElementAtOrDefault(1) ?? "data");
         _folder = Path.Combine([_folder, .. parts[1..]]);
         if (release == "f527340") ExtendCheckTtls();
     }
@@ -116,8 +116,22 @@ internal sealed class ReleasedData
             }
             catch (TimeoutException)
             {
-                Assert.Fail(difference);
+                Assert.Fail($"{_release}: {difference}");
             }
+        }
+    }
+
+    /// <summary>Extracts the top-level files and only one folder, because each server's log segment takes 64 MB.</summary>
+    private void Extract(string archive, string folder)
+    {
+        using FileStream file = File.OpenRead(Path.Combine(AppContext.BaseDirectory, "Released", $"{archive}.tar.gz"));
+        using var plain = new GZipStream(file, CompressionMode.Decompress);
+        using var reader = new TarReader(plain);
+        while (reader.GetNextEntry() is { } entry)
+        {
+            if (entry.Name.Split('/') is [var top, _, ..] && top != folder) continue;
+            if (entry.EntryType == TarEntryType.Directory) Directory.CreateDirectory(GetPath(entry.Name), entry.Mode);
+            else entry.ExtractToFile(GetPath(entry.Name), overwrite: false);
         }
     }
 

@@ -7,22 +7,22 @@ namespace Consul.Fast.EndToEnd.Tests.Released;
 /// <summary>Data written by a released version loads completely.</summary>
 public sealed class ReleasedDataTests
 {
-    public static TheoryData<string> WithAcls =>
+    private static readonly string[] s_withAcls =
     [
         "35de41bc", ReleasedData.Level0, ReleasedData.Level1, ReleasedData.Level2, ReleasedData.Level3,
         "c8cdda15/level0", "c8cdda15/level1", "c8cdda15/level2", "c8cdda15/level3", ReleasedData.Level4,
+        "76ed4ae1/level0", "76ed4ae1/level1", "76ed4ae1/level2", "76ed4ae1/level3", "76ed4ae1/level4", ReleasedData.Level5,
     ];
+
+    public static TheoryData<string> WithAcls => [.. s_withAcls];
+
+    public static TheoryData<string> ArchivesWithAcls => [.. s_withAcls.Select(GetArchive).Distinct()];
 
     [Theory]
     [InlineData("f527340")]
-    [MemberData(nameof(WithAcls))]
-    public async Task Data_directory_gives_the_recorded_responses(string release)
-    {
-        var data = new ReleasedData(release);
-        using Agent agent = await data.StartAsync("data");
-        await data.AwaitExpiryAsync(agent, "data");
-        await data.AssertResponsesAsync(agent, data.Read("facts.json"));
-    }
+    [MemberData(nameof(ArchivesWithAcls))]
+    public Task Data_directory_gives_the_recorded_responses(string archive) =>
+        ForEachLevelAsync(archive, static data => data.StartAsync("data"), AssertDataAsync);
 
     [Theory]
     [MemberData(nameof(WithAcls))]
@@ -51,16 +51,51 @@ public sealed class ReleasedDataTests
     }
 
     [Theory]
-    [MemberData(nameof(WithAcls))]
-    public async Task Snapshot_restores_into_a_new_server(string release)
+    [MemberData(nameof(ArchivesWithAcls))]
+    public Task Snapshot_restores_into_a_new_server(string archive) =>
+        ForEachLevelAsync(archive, static data => data.RestoreAsync(), AssertSnapshotAsync);
+
+    private static async Task AssertDataAsync(ReleasedData data, Agent agent)
     {
-        var data = new ReleasedData(release);
-        using Agent agent = await data.RestoreAsync();
+        await data.AwaitExpiryAsync(agent, "data");
+        await data.AssertResponsesAsync(agent, data.Read("facts.json"));
+    }
+
+    private static async Task AssertSnapshotAsync(ReleasedData data, Agent agent)
+    {
         await data.AwaitExpiryAsync(agent, "snapshot");
         JsonObject recorded = data.Read("snapshot-facts.json");
         // These include the server's own node, which has a new ID.
         foreach (string path in (string[])["/v1/catalog/nodes", "/v1/catalog/service/local", "/v1/catalog/services", "/v1/health/state/any"])
             Assert.True(recorded.Remove(path));
         await data.AssertResponsesAsync(agent, recorded);
+    }
+
+    private static string GetArchive(string release) => release.Split('/')[0];
+
+    /// <summary>
+    /// Starts a server for each state level of an archive, one after another. Their tests overlap, because most of them wait up to 45 s
+    /// for a key to expire.
+    /// </summary>
+    private static async Task ForEachLevelAsync(string archive, Func<ReleasedData, Task<Agent>> start, Func<ReleasedData, Agent, Task> test)
+    {
+        List<Task> running = [];
+        try
+        {
+            foreach (string release in s_withAcls.Where(each => GetArchive(each) == archive).DefaultIfEmpty(archive))
+            {
+                var data = new ReleasedData(release);
+                running.Add(RunAsync(data, await start(data)));
+            }
+        }
+        finally
+        {
+            await Task.WhenAll(running);
+        }
+
+        async Task RunAsync(ReleasedData data, Agent agent)
+        {
+            using (agent) await test(data, agent);
+        }
     }
 }

@@ -8,12 +8,14 @@ public sealed class ReleasedHostTests
 {
     private const string StoredGossipPort = "-serf-lan-port=8301";
 
-    [Fact]
+    [Theory]
     [Trait("LinuxOnly", "needs the boot ID")]
-    public async Task Client_restores_its_check_results_and_finds_its_last_server()
+    [InlineData("c8cdda15")]
+    [InlineData("76ed4ae1")]
+    public async Task Client_restores_its_check_results_and_finds_its_last_server(string archive)
     {
         using IDisposable claim = await StoredAddresses.ClaimAsync("restart");
-        var data = new ReleasedData("c8cdda15/restart");
+        var data = new ReleasedData($"{archive}/restart");
         using Agent server = await data.StartAsync("s1/data", "127.0.39.10", StoredGossipPort);
         JsonObject results = data.Read("c1/data/check-results.json");
         results["BootID"] = (await File.ReadAllTextAsync("/proc/sys/kernel/random/boot_id")).Trim();
@@ -27,10 +29,34 @@ public sealed class ReleasedHostTests
     }
 
     [Fact]
-    public async Task Cluster_from_init_runs_with_its_rotated_credentials_and_can_be_changed()
+    [Trait("LinuxOnly", "needs /proc")]
+    public async Task Client_that_stopped_for_a_restart_rejoins_without_leaving()
+    {
+        using IDisposable claim = await StoredAddresses.ClaimAsync("deferred");
+        var data = new ReleasedData("76ed4ae1/deferred");
+        using Agent server = await data.StartAsync("s1/data", "127.0.39.13", StoredGossipPort);
+        // The stored fingerprint covers the data directory's path, and the join address, at which nothing listens.
+        using Agent client = await Agent.StartAsync(new AgentOptions
+        {
+            Server = false,
+            Wrapper = ["env", $"--chdir={data.GetPath("c1")}"],
+            Flags =
+            [
+                "-node=c1", "-bind=127.0.39.14", "-client=127.0.0.1", StoredGossipPort, "-data-dir=/proc/self/cwd/data",
+                "-disable-host-node-id", "-retry-join=127.0.39.9",
+            ],
+        });
+        await Until.True(() => client.Output.Contains("Synced node info"), () => $"the first sync\n{client.Output.Text}");
+        Assert.False(client.Output.Contains("leaving the cluster"));
+    }
+
+    [Theory]
+    [InlineData("c8cdda15", false)]
+    [InlineData("76ed4ae1", true)]
+    public async Task Cluster_from_init_runs_with_its_rotated_credentials_and_can_be_changed(string archive, bool hasStaleDns)
     {
         using IDisposable claim = await StoredAddresses.ClaimAsync("init");
-        var data = new ReleasedData("c8cdda15/init");
+        var data = new ReleasedData($"{archive}/init");
         using Agent server = await StartAsync(data, "s1", "-server-port=8300");
         using Agent client = await StartAsync(data, "c1");
         await Until.True(() => client.Output.Contains("Synced node info"), () => $"the first sync\n{client.Output.Text}");
@@ -41,7 +67,7 @@ public sealed class ReleasedHostTests
         string settings = await File.ReadAllTextAsync(data.GetPath("cluster/hosts/c2/agent.hcl"));
         Assert.Matches("restrict_escape_hatches += true", settings);
         Assert.Matches("dynamic_updates += true", settings);
-        Assert.DoesNotContain("stale_if_error", settings, StringComparison.Ordinal);
+        Assert.Equal(hasStaleDns, settings.Contains("stale_if_error", StringComparison.Ordinal));
         using Agent added = await StartAsync(data, "cluster/hosts/c2");
         await RunAsync(data, "init", "rotate-ca");
         await RunAsync(data, "init", "remove", "c2");

@@ -52,6 +52,8 @@ public sealed class ReleasedLevelTests
     [InlineData(ReleasedData.Level1)]
     [InlineData("c8cdda15/level1")]
     [InlineData(ReleasedData.Level4)]
+    [InlineData("76ed4ae1/level1")]
+    [InlineData(ReleasedData.Level5)]
     public async Task Level_1_state_still_works(string release)
     {
         var data = new ReleasedData(release);
@@ -78,6 +80,9 @@ public sealed class ReleasedLevelTests
     [InlineData("c8cdda15/level2", "data", 2)]
     [InlineData(ReleasedData.Level4, "data", 4)]
     [InlineData(ReleasedData.Level4, "snapshot", 4)]
+    [InlineData("76ed4ae1/level2", "data", 2)]
+    [InlineData(ReleasedData.Level5, "data", 5)]
+    [InlineData(ReleasedData.Level5, "snapshot", 4)]
     public async Task Level_2_state_still_works(string release, string source, int level)
     {
         var data = new ReleasedData(release);
@@ -106,6 +111,10 @@ public sealed class ReleasedLevelTests
     [InlineData("c8cdda15/level3", "data")]
     [InlineData(ReleasedData.Level4, "data")]
     [InlineData(ReleasedData.Level4, "snapshot")]
+    [InlineData("76ed4ae1/level3", "data")]
+    [InlineData("76ed4ae1/level4", "data")]
+    [InlineData(ReleasedData.Level5, "data")]
+    [InlineData(ReleasedData.Level5, "snapshot")]
     public async Task State_of_levels_3_and_4_still_works(string release, string source)
     {
         var data = new ReleasedData(release);
@@ -118,7 +127,7 @@ public sealed class ReleasedLevelTests
         foreach (string key in source == "data" ? ["large-snapshot", "large-log"] : (string[])["large-snapshot"])
             (await data.PutAsync(agent, "/v1/txn", (string)requests[key]!, key)).Expect(500);
 
-        if (release != ReleasedData.Level4) return;
+        if (release.EndsWith("/level3", StringComparison.Ordinal)) return;
         if (source == "snapshot") (await data.PutAsync(agent, "/v1/agent/token/dns", $$"""{"Token":"{{data.Token}}"}""")).Expect(200);
         DnsMessage response = await DnsClient.QueryAsync(agent.DnsPort, "ports-snapshot.service.metrics.port.consul", "SRV");
         Assert.Equal(["9090"], response.Answers.Select(static record => record.Split(' ')[^2]).Distinct());
@@ -177,6 +186,7 @@ public sealed class ReleasedLevelTests
     [Theory]
     [InlineData("f12deffd/replication")]
     [InlineData("c8cdda15/replication")]
+    [InlineData("76ed4ae1/replication")]
     public async Task Replication_continues_from_its_stored_position(string release)
     {
         var data = new ReleasedData(release);

@@ -13,6 +13,8 @@ public sealed class ReleasedPeeringTests
     [InlineData("318918bd/peering/west")]
     [InlineData("c8cdda15/peering/east")]
     [InlineData("c8cdda15/peering/west")]
+    [InlineData("76ed4ae1/peering/east")]
+    [InlineData("76ed4ae1/peering/west")]
     public async Task Data_directory_gives_the_recorded_responses_while_the_peer_is_down(string release)
     {
         using IDisposable claim = await StoredAddresses.ClaimAsync("peering");
@@ -22,13 +24,16 @@ public sealed class ReleasedPeeringTests
     }
 
     [Theory]
-    [InlineData("data")]
-    [InlineData("snapshot")]
-    [InlineData("paused")]
-    public async Task Stored_peerings_carry_new_instances(string source)
+    [InlineData("c8cdda15", "data")]
+    [InlineData("c8cdda15", "snapshot")]
+    [InlineData("c8cdda15", "paused")]
+    [InlineData("76ed4ae1", "data")]
+    [InlineData("76ed4ae1", "snapshot")]
+    [InlineData("76ed4ae1", "paused")]
+    public async Task Stored_peerings_carry_new_instances(string archive, string source)
     {
         using IDisposable claim = await StoredAddresses.ClaimAsync("peering");
-        ReleasedData data = new("c8cdda15/peering/east"), westData = new("c8cdda15/peering/west");
+        ReleasedData data = new($"{archive}/peering/east"), westData = new($"{archive}/peering/west");
         using Agent east = await StartAsync(data, "east", source, EastAddress);
         using Agent west = await StartAsync(westData, "west", source, WestAddress);
         if (source != "data")
