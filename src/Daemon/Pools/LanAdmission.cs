@@ -40,7 +40,7 @@ internal sealed class LanAdmission(string node, string nodeId, string datacenter
             if (id.Length > 0)
             {
                 if (member.Status == MemberStatus.Left) continue;
-                if (id == nodeId && member.Name != node)
+                if (id == nodeId && member.Name != node && !IsEarlierSpelling(member))
                     return $"Member '{member.Name}' has conflicting node ID '{id}' with this agent's ID";
             }
 
@@ -49,6 +49,10 @@ internal sealed class LanAdmission(string node, string nodeId, string datacenter
 
         return null;
     }
+
+    /// <summary>Returns whether a member with this agent's ID is this agent before a restart, with its name in another case.</summary>
+    private bool IsEarlierSpelling(Member member) =>
+        member.Name.Equals(node, StringComparison.OrdinalIgnoreCase) && border.Members.Find(node)?.IsCloneOf(member) == false;
 
     /// <summary>Returns an error if a joining agent is a clone of a live member.</summary>
     private string? FindOriginal(Member joining)

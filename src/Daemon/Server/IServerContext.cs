@@ -29,6 +29,8 @@ internal interface IServerContext
     /// <summary>Null without ACLs, because no permission then depends on the state.</summary>
     WriteOrder? WriteOrder => null;
 
+    NodeSpellings NodeSpellings { get; }
+
     /// <summary>The sink for the services' metrics.</summary>
     IMetrics Metrics => NoMetrics.Instance;
 

@@ -68,6 +68,8 @@ internal sealed class ServerContext(
 
     public WriteOrder? WriteOrder { get; } = tokens.IsEnabled ? new WriteOrder(raft.Store) : null;
 
+    public NodeSpellings NodeSpellings { get; } = new(raft.Store);
+
     /// <remarks>The leader loop clears its flag asynchronously, so the flag alone may be from an earlier term.</remarks>
     public bool ConsistentReadReady =>
         Readiness.IsEstablished && !Readiness.IsRestoring && Consensus.Status is var status && status.AppliedTerm == status.Term;

@@ -72,6 +72,7 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
         Config = new AgentConfig { Node = new NodeConfig { Name = name, Datacenter = datacenter }, Server = options, Acl = access ?? new(), ApiVersion = version };
         if (access is { Enabled: true }) Tokens = new LocalTokenResolver(Config, Store, () => access.Tokens.AgentMaster, time, NullLogger.Instance);
         if (Tokens.IsEnabled) WriteOrder = new WriteOrder(Store);
+        NodeSpellings = new NodeSpellings(Store);
         Levels = new StateLevelGate(Raft, Store, id => FindLevelTags(id), () => SecondaryMembers, time, NullLogger.Instance);
         Commands = new CommandProposer(Raft, levels: Levels, envelopes: new CommandEnvelopes(this), order: WriteOrder);
         Gate = new LeaderGate(this);
@@ -112,6 +113,8 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
     public StateLevelGate Levels { get; }
 
     public WriteOrder? WriteOrder { get; }
+
+    public NodeSpellings NodeSpellings { get; }
 
     /// <summary>Returns the tags by which the gate judges a server of the Raft configuration. By default, every server is current.</summary>
     public Func<string, ServerTags?> FindLevelTags { get; set; } = static id => new ServerTags

@@ -42,6 +42,8 @@ internal sealed class MemberReconciler(
 
     public ApiVersion ApiVersion { get; init; } = ApiVersion.V110;
 
+    public NodeSpellings NodeSpellings { get; init; } = new(store);
+
     /// <summary>Reconciles all members, and deregisters catalog nodes that are no longer in the pool.</summary>
     /// <param name="leadership">Cancels the reconciliation between members.</param>
     public async Task ReconcileAsync(CancellationToken leadership = default)
@@ -66,22 +68,29 @@ internal sealed class MemberReconciler(
     private async Task ReconcileAsync(IEnumerable<ChangedMember> changes, bool mayBeStale, CancellationToken leadership)
     {
         var updates = new NodeUpdates(leadership);
+        var alive = new Lazy<ILookup<string, Member>>(GroupAliveMembers);
         foreach ((Member member, bool isReap) in changes)
         {
             if (member.IsServer) await updates.WaitAsync();
-            await updates.StartAsync(member.Name, member.Tag("id"), () => ReconcileMemberAsync(member, isReap, mayBeStale));
+            await updates.StartAsync(member.Name, member.Tag("id"), () => ReconcileMemberAsync(member, isReap, mayBeStale, alive));
             if (member.IsServer) await updates.WaitAsync();
         }
 
         await updates.WaitAsync();
     }
 
+    /// <summary>Groups the alive members by catalog node. Unlike the catalog, the pool distinguishes the case of names.</summary>
+    private ILookup<string, Member> GroupAliveMembers() => membership.Members
+        .Where(static member => member.Status == MemberStatus.Alive)
+        .ToLookup(static member => member.Name, StringComparer.OrdinalIgnoreCase);
+
     /// <summary>Returns whether a healthy node is not a member here. It may have joined while this server was cut off.</summary>
     private bool MayHaveMissedJoin()
     {
-        MemberList members = membership.Members;
+        var present = membership.Members.Where(static member => member.Status != MemberStatus.Left)
+            .Select(static member => member.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
         return store.Current.ChecksInState(CheckStatus.Passing, null).Value
-            .Any(check => check.CheckId == SerfCheckId && members.Find(check.Node) is null or { Status: MemberStatus.Left });
+            .Any(check => check.CheckId == SerfCheckId && !present.Contains(check.Node));
     }
 
     /// <summary>Deregisters the nodes of agents that are not in the pool. Autopilot removes such servers from Raft.</summary>
@@ -93,21 +102,25 @@ internal sealed class MemberReconciler(
         foreach (HealthCheck check in state.ChecksInState(CheckStatus.Any, null).Value)
         {
             if (check.CheckId == SerfCheckId && !known.Contains(check.Node))
-                await updates.StartAsync(check.Node, id: "", () => DeregisterAsync(check.Node, null, "reaped"));
+                await updates.StartAsync(check.Node, id: "", () => DeregisterAsync(check.Node, null, "reaped", keepsNode: false));
         }
 
         await updates.WaitAsync();
     }
 
-    private async ValueTask ReconcileMemberAsync(Member member, bool isReap, bool mayBeStale)
+    /// <param name="alive">Scans all members, so a batch of changes shares it, and only a member that is gone needs it.</param>
+    private async ValueTask ReconcileMemberAsync(Member member, bool isReap, bool mayBeStale, Lazy<ILookup<string, Member>> alive)
     {
         ServerTags? server = ServerTags.TryRead(member, out ServerTags tags) ? tags : null;
         if (!ShouldHandle(member, server)) return;
         long start = Stopwatch.GetTimestamp();
-        if (isReap) await DeregisterAsync(member.Name, server, "reaped");
+        // An agent that has returned with its name in another case is a new member, but has the same node.
+        bool hasSuccessor = (isReap || member.Status != MemberStatus.Alive)
+            && alive.Value[member.Name].Any(other => other.Name != member.Name);
+        if (isReap) await DeregisterAsync(member.Name, server, "reaped", hasSuccessor);
         else if (member.Status == MemberStatus.Alive) await AddAsync(member, server);
-        else if (member.Status == MemberStatus.Failed) await RegisterFailedAsync(member, mayBeStale);
-        else if (member.Status == MemberStatus.Left) await DeregisterAsync(member.Name, server, "left");
+        else if (member.Status == MemberStatus.Failed && !hasSuccessor) await RegisterFailedAsync(member, mayBeStale);
+        else if (member.Status == MemberStatus.Left) await DeregisterAsync(member.Name, server, "left", hasSuccessor);
         _metrics.MeasureSince("leader.reconcileMember", start);
     }
 
@@ -123,7 +136,8 @@ internal sealed class MemberReconciler(
 
     private Member? FindOriginal(Member member) =>
         member.Tag("id") is { Length: > 0 } id && store.Current.FindNodeById(id) is { } node && node.Name != member.Name
-        && membership.Members.Find(node.Name) is { } original && member.IsCloneOf(original) ? original : null;
+            ? membership.Members.FirstOrDefault(other => member.IsCloneOf(other) && NodeSpellings.IsSameNode(other.Name, node.Name))
+            : null;
 
     private bool ShouldHandle(Member member, ServerTags? server) => member.Tag("dc") == datacenter &&
         (member.Tag("role") == "node" || server is { Segment: "" });
@@ -204,7 +218,7 @@ internal sealed class MemberReconciler(
         });
     }
 
-    private async ValueTask DeregisterAsync(string node, ServerTags? server, string reason)
+    private async ValueTask DeregisterAsync(string node, ServerTags? server, string reason, bool keepsNode)
     {
         if (node == membership.Local.Name)
         {
@@ -219,7 +233,7 @@ internal sealed class MemberReconciler(
             return;
         }
 
-        await DeleteNodeAsync(node, reason);
+        if (!keepsNode) await DeleteNodeAsync(node, reason);
     }
 
     private async ValueTask DeleteNodeAsync(string node, string reason)
@@ -238,7 +252,8 @@ internal sealed class MemberReconciler(
         where T : class, ICommandRequest
     {
         using WriteOrder.Turn turn = await commands.WaitForTurnAsync(request);
-        ProposalResult result = await commands.ProposeAsync(request);
+        ProposalResult result = await (request is RegisterRequest registration
+            ? NodeSpellings.ProposeAsync(registration, commands) : commands.ProposeAsync(request));
         string? error = result.Error ?? (result.Value as ApplyError)?.Message;
         if (error is not null) ServerLog.ReconcileFailed(logger, member, error);
     }

@@ -31,6 +31,7 @@ internal sealed record ServerLeadership(
             grace)
         {
             ApiVersion = agent.Config.ApiVersion,
+            NodeSpellings = server.NodeSpellings,
         };
         var expiryGrace = new ExpiryGrace(server, () => server.Network.Servers.All, server.Network.Probe.GetStatsAsync);
         var expirer = new KeyExpirer(server, commands, logger, expiryGrace.WaitAsync);

@@ -226,8 +226,6 @@ public sealed class TxnTests : IAsyncLifetime
     [InlineData("[", "Failed to parse body: unexpected EOF")]
     [InlineData("""[{"KV":{"Verb":"set","Bogus":1}}]""", "Failed to parse body: json: unknown field \"Bogus\"")]
     [InlineData("""[{"Node":{"Verb":"get","Node":{"Namespace":"x"}}}]""", "Failed to parse body: json: unknown field \"Namespace\"")]
-    [InlineData("""[{"Check":{"Verb":"set","Check":{"Interval":"1s"}}}]""", "Failed to parse body: json: unknown field \"Interval\"")]
-    [InlineData("""[{"Check":{"Verb":"set","Check":{"Timeout":"1s"}}}]""", "Failed to parse body: json: unknown field \"Timeout\"")]
     [InlineData("""[{"Check":{"Verb":"set","Check":{"Bogus":1}}}]""", "Failed to parse body: json: unknown field \"Bogus\"")]
     [InlineData(
         """[{"Check":{"Verb":"set","Check":{"Definition":{"Interval":true}}}}]""", "Failed to parse body: strconv.ParseFloat: parsing \"true\": invalid syntax")]
@@ -247,12 +245,36 @@ public sealed class TxnTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Check_type_and_namespace_are_ignored()
+    public async Task Check_namespace_is_ignored()
     {
         Reply reply = await _server.PutAsync(
             "/v1/txn", """[{"Check":{"Verb":"set","Check":{"Node":"n1","CheckID":"c","Type":"http","Namespace":"x","Definition":{"TTL":"5s"}}}}]""");
         JsonElement check = reply.Json.GetProperty("Results")[0].GetProperty("Check");
-        Assert.Equal(("", 5_000_000_000), (check.GetProperty("Type").GetString(), check.GetProperty("Definition").GetProperty("TTL").GetInt64()));
+        Assert.Equal(("http", 5_000_000_000), (check.GetProperty("Type").GetString(), check.GetProperty("Definition").GetProperty("TTL").GetInt64()));
+    }
+
+    [Theory]
+    [InlineData("tcp", "tcp")]
+    [InlineData("", "http")]
+    public async Task Check_is_stored_as_by_a_registration(string type, string storedType)
+    {
+        string check = $$"""
+            {"Node":"n1","CheckID":"c","Name":"n","Status":"warning","Notes":"a","Output":"b","Type":"{{type}}","Interval":"3s","Timeout":"2s",
+             "ExposedPort":7,"ServiceName":"s","ServiceTags":["t"],"Definition":{"HTTP":"http://192.0.2.1/","Interval":"3s","Timeout":"2s"} }
+            """;
+        Assert.Equal(200, (await _server.PutAsync("/v1/catalog/register", $$"""{"Node":"n1","SkipNodeUpdate":true,"Check":{{check}} }""")).Status);
+        Assert.Equal(storedType, _server.Store.Current.NodeCheck("n1", "c")!.Type);
+        string registered = await ReadCheckAsync();
+
+        Reply reply = await _server.PutAsync("/v1/txn", $$"""
+            [{"Check":{"Verb":"delete","Check":{"Node":"n1","CheckID":"c"} } },{"Check":{"Verb":"set","Check":{{check}} } }]
+            """);
+        Assert.Equal((200, registered), (reply.Status, await ReadCheckAsync()));
+
+        async Task<string> ReadCheckAsync() => string.Join(
+            ',',
+            (await _server.GetAsync("/v1/health/node/n1?filter=CheckID==c")).Json[0].EnumerateObject()
+                .Where(static field => field.Name is not ("CreateIndex" or "ModifyIndex")));
     }
 
     [Fact]

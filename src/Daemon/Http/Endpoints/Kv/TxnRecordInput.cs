@@ -8,7 +8,7 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary>
 /// Decodes transaction operations from JSON. They use the structs of Consul's API client rather than the catalog registration structs: they
-/// accept a namespace, which is ignored, and checks have fewer fields.
+/// accept a namespace, which is ignored, and other names for a check's durations.
 /// </summary>
 internal static class TxnRecordInput
 {
@@ -47,12 +47,10 @@ internal static class TxnRecordInput
         return RecordInput.NodeService(fields);
     }
 
-    /// <summary>Decodes a health check, ignoring its <c>Type</c> unless the check follows a session.</summary>
     private static HealthCheck HealthCheck(JsonFields fields)
     {
         _ = fields.String("Namespace");
         HealthCheckDefinition definition = fields.Nested("HealthCheckDefinition", Definition, "Definition") ?? HealthCheckDefinition.None;
-        string type = fields.String("Type");
         return new HealthCheck
         {
             Node = fields.String("Node"),
@@ -64,7 +62,9 @@ internal static class TxnRecordInput
             ServiceId = fields.String("ServiceID"),
             ServiceName = fields.String("ServiceName"),
             ServiceTags = fields.Strings("ServiceTags"),
-            Type = type == Storage.Records.HealthCheck.SessionType && definition.SessionName.Length > 0 ? type : "",
+            Type = fields.String("Type"),
+            Interval = fields.String("Interval"),
+            Timeout = fields.String("Timeout"),
             ExposedPort = fields.Int("ExposedPort"),
             Definition = definition,
             CreateIndex = fields.UInt64("CreateIndex"),

@@ -79,7 +79,7 @@ internal sealed class CatalogService
     {
         long start = Stopwatch.GetTimestamp();
         if ((Prepare(ref request) ?? Authorize(ref request, caller.Authorizer)) is { } error) return RpcResult<bool>.Fail(error);
-        RpcResult<bool> outcome = Outcome(await _commands.ProposeAsync(request));
+        RpcResult<bool> outcome = Outcome(await _server.NodeSpellings.ProposeAsync(request, _commands));
         _registered.RecordSince(start);
         if (outcome.Error is null && VirtualIpSwitch.IsNeededBy(request)) await _virtualIps.EnableOrWarnAsync();
         return outcome;

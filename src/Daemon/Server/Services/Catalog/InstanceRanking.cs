@@ -18,7 +18,8 @@ internal readonly record struct InstanceRanking(IReadOnlyList<CheckServiceNode> 
         IReadOnlyList<Coordinate> from = state.NodeCoordinates(source.Node, null).Value;
         CheckServiceNode[] sorted = DistanceSort.Sort(
             found, static instance => instance.Node.Name,
-            node => node == source.Node ? double.NegativeInfinity : DistanceSort.Measure(from, node, state),
+            node => node.Equals(source.Node, StringComparison.OrdinalIgnoreCase)
+                ? double.NegativeInfinity : DistanceSort.Measure(from, node, state),
             out (double Distance, int Position)[] keys);
         var ends = new List<int>();
         for (int end = 1; end <= keys.Length; end++)

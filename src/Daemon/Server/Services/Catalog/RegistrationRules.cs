@@ -45,11 +45,11 @@ internal static class RegistrationRules
     public static bool Repeats(RegisterRequest request, Node node) => (request.Id, request.Address) == (node.Id, node.Address)
         && SortedMap<string>.Same(request.TaggedAddresses, node.TaggedAddresses) && SortedMap<string>.Same(request.NodeMeta, node.Meta);
 
-    /// <summary>Fills in a check's node, ID and type if they are empty.</summary>
+    /// <summary>Fills in a check's node, ID and type if they are empty, and spells its node as the registration does.</summary>
     /// <param name="node">The name of the node that the check is registered with.</param>
     public static HealthCheck Complete(HealthCheck check, string node) => check with
     {
-        Node = check.Node.Length == 0 ? node : check.Node,
+        Node = check.Node.Length == 0 || NodeSpellings.IsSameNode(check.Node, node) ? node : check.Node,
         CheckId = check.CheckId.Length == 0 ? check.Name : check.CheckId,
         Type = check.Type.Length == 0 ? GetType(check.Definition) : check.Type,
     };

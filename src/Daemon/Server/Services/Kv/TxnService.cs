@@ -43,8 +43,8 @@ internal sealed class TxnService(
         }
 
         // Reads need no permission, so a transaction without writes must not reach the log.
-        ProposalResult result = first
-            ?? await (ops.Any(IsWrite) ? commands.ProposeAsync(request with { Ops = ops }) : ReadConsistentAsync(ops));
+        ProposalResult result = first ?? await (ops.Any(IsWrite)
+            ? server.NodeSpellings.ProposeAsync(request with { Ops = ops }, commands) : ReadConsistentAsync(ops));
         _applied.RecordSince(start);
         if (ProposalError.Describe(result) is { } error) return RpcResult<TxnResponse>.Fail(ApplyPrefix + error);
         if (result.Value is not TxnResponse response)
@@ -149,9 +149,8 @@ internal sealed class TxnService(
             op = op with { Service = service with { Service = completed } };
         }
 
-        // Unlike catalog registration, a transaction does not derive a check's type from its definition.
-        if (op.Check is { Verb: not KvsOp.Get, Check: { CheckId.Length: 0 } unnamed } check)
-            op = op with { Check = check with { Check = unnamed with { CheckId = unnamed.Name } } };
+        if (op.Check is { Verb: not KvsOp.Get } check)
+            op = op with { Check = check with { Check = RegistrationRules.Complete(check.Check, check.Check.Node) } };
         return null;
     }
 
