@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Http.Routing;
+using Consul.Fast.Storage.Records;
 using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http;
@@ -17,6 +18,17 @@ internal sealed class AgentAuthorization(ITokenResolver tokens, DeliveryAuthoriz
     public bool IsEnabled => tokens.IsEnabled;
 
     public string Node => node;
+
+    /// <summary>Returns whether a token is told that ACLs hid results. The anonymous token is not.</summary>
+    public static bool ReportsHiddenResults(string token) => token is not ("" or AclToken.AnonymousSecret);
+
+    /// <summary>Returns the rows that the caller may read, and marks the response as filtered if there are others.</summary>
+    public static T[] Filter<T>(HttpExchange exchange, IReadOnlyCollection<T> rows, Func<T, bool> mayRead)
+    {
+        T[] readable = [.. rows.Where(mayRead)];
+        if (readable.Length < rows.Count && ReportsHiddenResults(exchange.Token())) exchange.Headers[ReadResponse.FilteredHeader] = "true";
+        return readable;
+    }
 
     /// <summary>Wraps a handler to require read permission on the resource for this node.</summary>
     public HttpHandler Reads(AccessResource resource, HttpHandler handler) =>

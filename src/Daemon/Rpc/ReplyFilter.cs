@@ -65,6 +65,8 @@ internal sealed class ReplyFilter(Authorizer authorizer, ILogger logger)
     public IReadOnlyList<Coordinate> Coordinates(IReadOnlyList<Coordinate> rows) => _allNodes
         ? rows : Keep(rows, static (filter, row) => filter.Node(row.Node), "node", static row => row.Node);
 
+    public Session? Session(Session? row) => row is null || MayRead(AccessResource.Session, row.Node) ? row : null;
+
     public IReadOnlyList<Session> Sessions(IReadOnlyList<Session> rows) => Keep(
         rows, static (filter, row) => filter.Authorizer.MayRead(AccessResource.Session, row.Node), "session", static row => row.Id);
 

@@ -13,5 +13,6 @@ internal static class QueryMetaJson
         writer.WriteString("ConsistencyLevel"u8, consistencyLevel);
         writer.WriteBoolean("NotModified"u8, false);
         writer.WriteNumber("Backend"u8, 0);
+        writer.WriteBoolean("ResultsFilteredByACLs"u8, meta.FilteredByAcls);
     }
 }

@@ -13,6 +13,8 @@ namespace Consul.Fast.Daemon.Http.Routing;
 /// </summary>
 internal readonly struct ReadResponse(HttpExchange exchange, QueryMeta meta)
 {
+    public const string FilteredHeader = "X-Consul-Results-Filtered-By-ACLs";
+
     public QueryMeta Meta => meta;
 
     public string Path => exchange.Path;
@@ -41,8 +43,11 @@ internal readonly struct ReadResponse(HttpExchange exchange, QueryMeta meta)
     public ReadResponse WithMeta(string index, string backend = "blocking-query")
     {
         WithHeader("X-Consul-Index", index).WithLeaderContact().WithHeader("X-Consul-Query-Backend", backend);
-        return meta.FilteredByAcls ? WithHeader("X-Consul-Results-Filtered-By-ACLs", "true") : this;
+        return WithAclFiltering();
     }
+
+    /// <summary>Sets only the header that reports hidden results, if there are any.</summary>
+    public ReadResponse WithAclFiltering() => meta.FilteredByAcls ? WithHeader(FilteredHeader, "true") : this;
 
     /// <summary>Sets only the known-leader and last-contact headers, for reads that report no index.</summary>
     public ReadResponse WithLeaderContact() => WithHeader("X-Consul-Knownleader", meta.KnownLeader ? "true" : "false")

@@ -1,4 +1,3 @@
-using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
@@ -21,11 +20,7 @@ internal static class SessionMethods
         SessionSpecificRequestCodec.Write, SessionSpecificRequestCodec.Read,
         ReplyForm.Row("Sessions", SessionCodec.Write, SessionCodec.Read))
     {
-        Access = new("session:read")
-        {
-            Filter = static (filter, session) =>
-                session is null || filter.Authorizer.MayRead(AccessResource.Session, session.Node) ? session : null,
-        },
+        Access = new("session:read") { Filter = static (filter, session) => filter.Session(session) },
     };
 
     public static readonly ServiceMethod<SessionSpecificRequest, IReadOnlyList<Session>> List = new(

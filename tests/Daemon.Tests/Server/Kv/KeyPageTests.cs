@@ -69,10 +69,10 @@ public sealed class KeyPageTests : IAsyncLifetime
         foreach (string key in new[] { "a/1", "b/2", "b/3", "c/4" }) await _server.PutAsync("/v1/kv/" + key, "secret");
         Authorizer authorizer = TestAuthorizers.Create("key_prefix \"\" { policy = \"read\" }\nkey_prefix \"b/\" { policy = \"deny\" }");
         var request = new KeyPageRequest { Separator = "/"u8.ToArray(), Limit = 1 };
-        KeyPage first = KeyPages.Read(_server.Store.Current, request, authorizer);
+        KeyPage first = KeyPages.Read(_server.Store.Current, request, authorizer, out _);
         Assert.Equal(("a/", "a/"), (Encoding.UTF8.GetString(first.Keys![0].Span), Encoding.UTF8.GetString(first.Next.Span)));
         request.After = first.Next;
-        KeyPage second = KeyPages.Read(_server.Store.Current, request, authorizer);
+        KeyPage second = KeyPages.Read(_server.Store.Current, request, authorizer, out _);
         Assert.Equal(("c/", true), (Encoding.UTF8.GetString(second.Keys![0].Span), second.Next.IsEmpty));
     }
 
@@ -90,7 +90,7 @@ public sealed class KeyPageTests : IAsyncLifetime
             var found = new List<string>();
             while (true)
             {
-                KeyPage page = KeyPages.Read(_server.Store.Current, request, Authorizer.ManageAll);
+                KeyPage page = KeyPages.Read(_server.Store.Current, request, Authorizer.ManageAll, out _);
                 found.AddRange(page.Keys!.Select(static key => Convert.ToHexString(key.Span)));
                 if (page.Next.IsEmpty) break;
                 Assert.True(page.Next.Span.SequenceCompareTo(request.After.Span) > 0);

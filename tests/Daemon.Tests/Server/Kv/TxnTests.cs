@@ -40,7 +40,7 @@ public sealed class TxnTests : IAsyncLifetime
         Assert.Equal(200, reply.Status);
         Assert.Equal(proposals, _server.Raft.Proposals);
         Assert.EndsWith(
-            ""","Errors":null,"Index":1,"LastContact":0,"KnownLeader":true,"ConsistencyLevel":"","NotModified":false,"Backend":0}""", reply.Body, StringComparison.Ordinal);
+            ""","Errors":null,"Index":1,"LastContact":0,"KnownLeader":true,"ConsistencyLevel":"","NotModified":false,"Backend":0,"ResultsFilteredByACLs":false}""", reply.Body, StringComparison.Ordinal);
         JsonElement results = reply.Json.GetProperty("Results");
         Assert.Equal(3, results.GetArrayLength());
         Assert.Equal("eA==", results[0].GetProperty("KV").GetProperty("Value").GetString());

@@ -140,7 +140,7 @@ public sealed class PreparedQueryTests : IAsyncLifetime
         await CreateAsync("""{"Name":"q","Service":{"Service":"none"},"DNS":{"TTL":"10s"}}""");
         Reply response = await _server.GetAsync("/v1/query/q/execute");
         Assert.Equal(
-            """{"Service":"none","Nodes":[],"DNS":{"TTL":"10s"},"Datacenter":"dc1","Failovers":0,"Index":1,"LastContact":0,"KnownLeader":true,"ConsistencyLevel":"leader","NotModified":false,"Backend":0}""",
+            """{"Service":"none","Nodes":[],"DNS":{"TTL":"10s"},"Datacenter":"dc1","Failovers":0,"Index":1,"LastContact":0,"KnownLeader":true,"ConsistencyLevel":"leader","NotModified":false,"Backend":0,"ResultsFilteredByACLs":false}""",
             response.Body);
         Assert.Equal((1UL, "leader"), (response.Index, response.Header("X-Consul-Effective-Consistency")));
         Reply unknown = await _server.GetAsync("/v1/query/nobody/execute");
@@ -214,6 +214,18 @@ public sealed class PreparedQueryTests : IAsyncLifetime
         Assert.Equal(requested, string.Join(' ', seen));
         Assert.Equal((failovers, datacenter), (response.GetProperty("Failovers").GetInt32(), Text(response, "Datacenter")));
         Assert.Equal(datacenter == "dc4" ? ["far1"] : [], Ids(response));
+    }
+
+    [Theory]
+    [InlineData("dc2", false)]
+    [InlineData("dc3", true)]
+    public async Task Failover_reports_whether_the_last_datacenter_hid_instances(string hiding, bool isFiltered)
+    {
+        _server.KnownDatacenters = ["dc1", "dc2", "dc3"];
+        _server.Others = request => RpcResult<PreparedQueryExecuteResponse>.Ok(
+            new PreparedQueryExecuteResponse { Datacenter = request.Datacenter }, new QueryMeta { FilteredByAcls = request.Datacenter == hiding });
+        await CreateAsync("""{"Name":"q","Service":{"Service":"gone","Failover":{"Datacenters":["dc2","dc3"]}}}""");
+        Assert.Equal(isFiltered, (await _server.GetAsync("/v1/query/q/execute")).Json.GetProperty("ResultsFilteredByACLs").GetBoolean());
     }
 
     private static string[] Ids(JsonElement response) =>

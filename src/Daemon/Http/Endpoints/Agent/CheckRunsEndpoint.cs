@@ -25,8 +25,9 @@ internal sealed class CheckRunsEndpoint(LocalAgent agent, AgentAuthorization aut
     private async ValueTask ListAsync(HttpExchange exchange, Authorizer caller)
     {
         if (exchange.RejectsNamespace()) return;
-        CheckRunReport[] rows = await agent.Changes.RunAsync(() => agent.State.Checks()
-            .Where(check => LocalEntryAuthorization.MayRead(caller, check, agent.State)).Select(CreateReport).ToArray());
+        CheckRunReport[] rows = await agent.Changes.RunAsync(() => AgentAuthorization
+            .Filter(exchange, agent.State.Checks(), check => LocalEntryAuthorization.MayRead(caller, check, agent.State))
+            .Select(CreateReport).ToArray());
         exchange.Json(rows, static (writer, all) =>
         {
             writer.WriteStartArray();

@@ -64,11 +64,18 @@ internal sealed class EventEndpoint(RpcServices services, UserEvents events, Tim
         UserEvent[] found = await FindAsync(query.Name, query.Caller, query.Wait);
         (string? error, Authorizer current) = await authorization.ReauthorizeAsync(query.Wait.Token, query.Caller);
         if (error is not null) return RpcResult<UserEvent[]>.Fail(error);
-        return found.Where(received => current.MayRead(AccessResource.Event, received.Content.Name)).ToArray();
+        bool isFiltered = AgentAuthorization.ReportsHiddenResults(query.Wait.Token)
+            && events.Current.Events.Any(received => Matches(received, query.Name) && !MayRead(current, received));
+        return RpcResult<UserEvent[]>.Ok(
+            [.. found.Where(received => MayRead(current, received))], new QueryMeta { FilteredByAcls = isFiltered });
     }
 
-    private static ValueTask RenderAsync(ReadResponse response, EventQuery query, UserEvent[] found) =>
-        response.WithHeader("X-Consul-Index", IndexOf(found).ToString(CultureInfo.InvariantCulture)).JsonAsync(found, WriteList);
+    private static bool Matches(UserEvent received, string name) => name.Length == 0 || received.Content.Name == name;
+
+    private static bool MayRead(Authorizer caller, UserEvent received) => caller.MayRead(AccessResource.Event, received.Content.Name);
+
+    private static ValueTask RenderAsync(ReadResponse response, EventQuery query, UserEvent[] found) => response.WithAclFiltering()
+        .WithHeader("X-Consul-Index", IndexOf(found).ToString(CultureInfo.InvariantCulture)).JsonAsync(found, WriteList);
 
     private async ValueTask<UserEvent[]> FindAsync(string name, Authorizer caller, QueryRequest wait)
     {
@@ -77,8 +84,7 @@ internal sealed class EventEndpoint(RpcServices services, UserEvents events, Tim
         while (true)
         {
             UserEventList list = events.Current;
-            UserEvent[] found = [.. list.Events.Where(received =>
-                (name.Length == 0 || received.Content.Name == name) && caller.MayRead(AccessResource.Event, received.Content.Name))];
+            UserEvent[] found = [.. list.Events.Where(received => Matches(received, name) && MayRead(caller, received))];
             TimeSpan left = limit - time.GetElapsedTime(start);
             // Event indexes are not monotonic, so only an equal index means that nothing has changed.
             if (wait.MinQueryIndex == 0 || IndexOf(found) != wait.MinQueryIndex) return found;

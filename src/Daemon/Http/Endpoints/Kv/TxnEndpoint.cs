@@ -47,7 +47,7 @@ internal sealed class TxnEndpoint(RpcServices services)
         (request.Datacenter, request.MinQueryIndex) = (datacenter, 0);
         RpcResult<TxnResponse> result = await (exchange.MustQueue(_expensive, request)
             ? exchange.FetchQueuedAsync(_expensive, request, FetchAsync) : FetchAsync(request));
-        if (result.Error is null) new ReadResponse(exchange, result.Meta).WithLeaderContact();
+        if (result.Error is null) new ReadResponse(exchange, result.Meta).WithLeaderContact().WithAclFiltering();
         exchange.RecordCost(_expensive, request);
         Respond(exchange, result, readOnly: true);
     }

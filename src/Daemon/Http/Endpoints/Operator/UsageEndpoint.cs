@@ -41,7 +41,6 @@ internal sealed class UsageEndpoint(RpcServices services)
 
         writer.WriteEndObject();
         QueryMetaJson.Write(writer, result.Meta, result.Consistency);
-        writer.WriteBoolean("ResultsFilteredByACLs"u8, result.Meta.FilteredByAcls);
         writer.WriteEndObject();
     }
 }

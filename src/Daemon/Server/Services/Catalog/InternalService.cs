@@ -100,13 +100,16 @@ internal sealed class InternalService(IServerContext server, BlockingQuery queri
             return new(RpcResult<KeyPage>.Fail(AccessErrors.PermissionDenied));
         return queries.RunAsync(
             request,
-            (Request: request, Authorizer: caller.Authorizer),
+            (Request: request, Caller: caller),
             static (state, a, watches) =>
             {
                 ReadOnlySpan<byte> prefix = a.Request.Prefix.Span;
                 watches?.AddPrefix(WatchTable.Kv, prefix);
-                return new QueryOutcome<KeyPage>(
-                    state.KvPrefixIndex(prefix, KeyPages.ExactIndexMost), KeyPages.Read(state, a.Request, a.Authorizer));
+                KeyPage page = KeyPages.Read(state, a.Request, a.Caller.Authorizer, out bool hasHidden);
+                return new QueryOutcome<KeyPage>(state.KvPrefixIndex(prefix, KeyPages.ExactIndexMost), page)
+                {
+                    FilteredByAcls = hasHidden && !a.Caller.IsAnonymous,
+                };
             });
     }
 

@@ -22,8 +22,14 @@ internal static class KeyPages
     private static readonly TimeSpan s_longest = TimeSpan.FromMilliseconds(20);
 
     /// <param name="authorizer">The caller's authorizer. Keys that it cannot read are omitted and are never returned as the cursor.</param>
-    public static KeyPage Read(ClusterState state, KeyPageRequest request, Authorizer authorizer) =>
-        new Page(request, authorizer).Read(state);
+    /// <param name="hasHidden">Whether this page omits such a key.</param>
+    public static KeyPage Read(ClusterState state, KeyPageRequest request, Authorizer authorizer, out bool hasHidden)
+    {
+        var page = new Page(request, authorizer);
+        KeyPage keys = page.Read(state);
+        hasHidden = page.HasHidden;
+        return keys;
+    }
 
     /// <summary>Returns the first key after all keys that start with <paramref name="prefix"/>, or null if there is no such key.</summary>
     internal static byte[]? Behind(ReadOnlySpan<byte> prefix)
@@ -61,6 +67,8 @@ internal static class KeyPages
         private ReadOnlyMemory<byte> _last;
         private int _scanned;
 
+        public bool HasHidden { get; private set; }
+
         public KeyPage Read(ClusterState state)
         {
             ReadOnlySpan<byte> prefix = request.Prefix.Span;
@@ -71,7 +79,12 @@ internal static class KeyPages
                 foreach (DirEntry entry in state.KvWalkFrom(prefix, from))
                 {
                     if (IsOver()) return new KeyPage(_keys, _last);
-                    if (!authorizer.ReadsKeys && !authorizer.MayReadKey(entry.Key)) continue;
+                    if (!authorizer.ReadsKeys && !authorizer.MayReadKey(entry.Key))
+                    {
+                        HasHidden = true;
+                        continue;
+                    }
+
                     _last = entry.Key;
                     if (!Matches(entry)) continue;
                     _last = Cut(entry.Key);

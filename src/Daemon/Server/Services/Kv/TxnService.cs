@@ -63,10 +63,15 @@ internal sealed class TxnService(
         TxnResponse? errors = Prepare(request.Ops, caller, out IReadOnlyList<TxnOp> ops) ?? FindReadOnlyErrors(request.Ops);
         return queries.RunAsync(
             request,
-            (Ops: ops, Errors: errors, Authorizer: caller.Authorizer),
-            static (state, a, _) => new QueryOutcome<TxnResponse>(
-                1, a.Errors ?? TxnAuthorization.Shown(a.Authorizer, state.ReadTxn(a.Ops))))
+            (Ops: ops, Errors: errors, Caller: caller),
+            static (state, a, _) => Filter(a.Errors ?? state.ReadTxn(a.Ops), a.Caller))
             .MeasuredAsync(_read, start);
+    }
+
+    private static QueryOutcome<TxnResponse> Filter(TxnResponse found, ResolvedToken caller)
+    {
+        TxnResponse shown = TxnAuthorization.Shown(caller.Authorizer, found);
+        return new(1, shown) { FilteredByAcls = shown.Results?.Count < found.Results?.Count && !caller.IsAnonymous };
     }
 
     /// <summary>Returns errors for the write operations in a read-only transaction, or null if all operations are reads.</summary>

@@ -19,12 +19,13 @@ internal sealed class DatacenterFailover(
 {
     /// <param name="here">The local datacenter's result, which is returned if no target replies.</param>
     /// <param name="executeHere">Executes a query on this server, which holds the imports of cluster peers.</param>
-    public async ValueTask<PreparedQueryExecuteResponse> RunAsync(
-        PreparedQuery query, PreparedQueryExecuteRequest request, PreparedQueryExecuteResponse here, QueryExecutor executeHere)
+    /// <returns>The last reply, with the local metadata except for whether ACLs hid instances.</returns>
+    public async ValueTask<RpcResult<PreparedQueryExecuteResponse>> RunAsync(
+        PreparedQuery query, PreparedQueryExecuteRequest request, RpcResult<PreparedQueryExecuteResponse> here, QueryExecutor executeHere)
     {
         if (query.Service.Failover is { NearestN: 0, Datacenters: null or { Count: 0 }, Targets: null or { Count: 0 } }) return here;
         List<QueryFailoverTarget> targets = Order(query.Service.Failover, await server.DatacentersByDistanceAsync());
-        PreparedQueryExecuteResponse last = here;
+        (PreparedQueryExecuteResponse last, bool isFiltered) = (here.Value, here.Meta.FilteredByAcls);
         int requestCount = 0;
         string failure = "";
         foreach (RpcResult<PreparedQueryExecuteResponse> result in await QueryTargetsAsync(query, request, targets, executeHere))
@@ -38,11 +39,13 @@ internal sealed class DatacenterFailover(
                 continue;
             }
 
-            last = result.Value;
+            (last, isFiltered) = (result.Value, result.Meta.FilteredByAcls);
             if (last.Nodes is { Count: > 0 }) break;
         }
 
-        return last with { Failovers = requestCount, FailoverError = last.Nodes is { Count: > 0 } ? "" : failure };
+        return RpcResult<PreparedQueryExecuteResponse>.Ok(
+            last with { Failovers = requestCount, FailoverError = last.Nodes is { Count: > 0 } ? "" : failure },
+            here.Meta with { FilteredByAcls = isFiltered });
     }
 
     /// <summary>Queries targets until one has instances. Returns a result for each target that was started, in order.</summary>

@@ -117,13 +117,13 @@ internal sealed class PreparedQueryService(
         // Imported nodes have no coordinates, and are unrelated to the local nodes of the same names.
         QuerySource source = query.Service.Peer.Length > 0 ? QuerySource.None : Source(state, query, request);
         (IReadOnlyList<CheckServiceNode> nearest, int[] ends) =
-            InstanceRanking.Create(Shown(instances, query, caller), source, server.Datacenter, state);
+            InstanceRanking.Create(Shown(instances, query, caller, out bool isFiltered), source, server.Datacenter, state);
         // A limit selects from the shuffled instances, so only a complete list can be left to the caller.
         PreparedQueryExecuteResponse found = request.CallerShuffles && nearest.Count > 0 && !Exceeds(nearest, request.Limit)
             ? Response(server.Datacenter, query, nearest) with { TieGroupEnds = ends }
             : Response(server.Datacenter, query, Limit(TieGroups.Shuffle(nearest, ends), request.Limit));
-        if (found.Nodes!.Count == 0) found = await failover.RunAsync(query, request, found, ExecuteHere);
-        return RpcResult<PreparedQueryExecuteResponse>.Ok(found, here.Meta);
+        var local = RpcResult<PreparedQueryExecuteResponse>.Ok(found, here.Meta with { FilteredByAcls = isFiltered });
+        return found.Nodes!.Count == 0 ? await failover.RunAsync(query, request, local, ExecuteHere) : local;
     }
 
     private async ValueTask<RpcResult<PreparedQueryExecuteResponse>> ExecuteRemoteAsync(PreparedQueryExecuteRemoteRequest request)
@@ -134,16 +134,24 @@ internal sealed class PreparedQueryService(
         if (found.Error is { } error) return RpcResult<PreparedQueryExecuteResponse>.Fail(error, found.Meta);
         ResolvedToken caller = await ResolveQueryTokenAsync(request.Query, request);
         if (caller.Error is { } unresolved) return RpcResult<PreparedQueryExecuteResponse>.Fail(unresolved);
-        IReadOnlyList<CheckServiceNode> nodes = Limit(TieGroups.Shuffle(Shown(found.Value, request.Query, caller), []), request.Limit);
-        return RpcResult<PreparedQueryExecuteResponse>.Ok(Response(server.Datacenter, request.Query, nodes), found.Meta);
+        IReadOnlyList<CheckServiceNode> nodes =
+            Limit(TieGroups.Shuffle(Shown(found.Value, request.Query, caller, out bool isFiltered), []), request.Limit);
+        return RpcResult<PreparedQueryExecuteResponse>.Ok(
+            Response(server.Datacenter, request.Query, nodes), found.Meta with { FilteredByAcls = isFiltered });
     }
 
     /// <summary>Resolves the token used to filter the results. The query's own token takes precedence over the caller's.</summary>
     private ValueTask<ResolvedToken> ResolveQueryTokenAsync(PreparedQuery query, QueryRequest request) =>
         server.Tokens.ResolveAsync(query.Token.Length > 0 ? query.Token : request.Token);
 
-    private IReadOnlyList<CheckServiceNode> Shown(IReadOnlyList<CheckServiceNode> found, PreparedQuery query, ResolvedToken caller) =>
-        caller.Authorizer.ReadsCatalog ? found : new ReplyFilter(caller.ForCatalog(query.Service.Peer).Authorizer, logger).Instances(found);
+    private IReadOnlyList<CheckServiceNode> Shown(
+        IReadOnlyList<CheckServiceNode> found, PreparedQuery query, ResolvedToken caller, out bool isFiltered)
+    {
+        IReadOnlyList<CheckServiceNode> shown = caller.Authorizer.ReadsCatalog
+            ? found : new ReplyFilter(caller.ForCatalog(query.Service.Peer).Authorizer, logger).Instances(found);
+        isFiltered = shown.Count < found.Count && !caller.IsAnonymous;
+        return shown;
+    }
 
     private static QueryOutcome<PreparedQuery> Resolve(ClusterState state, PreparedQueryExecuteRequest request)
     {
