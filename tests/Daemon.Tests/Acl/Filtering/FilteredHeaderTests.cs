@@ -17,6 +17,7 @@ public sealed class FilteredHeaderTests : IAsyncLifetime
         "/v1/config/service-defaults", "/v1/connect/intentions",
         "/v1/internal/ui/nodes", "/v1/internal/ui/nodes?summary", "/v1/internal/ui/services",
         "/v1/event/list", "/v1/event/list?name=deploy", "/v1/agent/check-runs",
+        "/v1/agent/services", "/v1/agent/checks", "/v1/agent/members",
     ];
 
     private GuardedAgent _agent = null!;

@@ -35,7 +35,8 @@ internal sealed class AgentChecksEndpoint(LocalAgent agent, AgentAuthorization a
     {
         if (exchange.RejectsNamespace()) return;
         IReadOnlyList<HealthCheck> all = agent.State.Checks();
-        if (!caller.ReadsCatalog) all = [.. all.Where(check => LocalEntryAuthorization.MayRead(caller, check, agent.State))];
+        if (!caller.ReadsCatalog)
+            all = AgentAuthorization.Filter(exchange, all, check => LocalEntryAuthorization.MayRead(caller, check, agent.State));
         if (all.Count >= ConnectionThread.LongList) await ConnectionThread.LeaveAsync();
         if (await FilterAsync(exchange, all) is not { } checks) return;
         exchange.Json(checks, static (writer, value) =>

@@ -150,7 +150,7 @@ internal sealed class AgentNodeEndpoint(LocalAgent agent, IAgentControl control,
             return;
         }
 
-        Member[] readable = [.. pool.Members.Where(member => caller.MayRead(AccessResource.Node, member.Name))];
+        Member[] readable = AgentAuthorization.Filter(exchange, pool.Members, member => caller.MayRead(AccessResource.Node, member.Name));
         if (await exchange.FilterAsync(readable, test) is { } members)
             await exchange.JsonListAsync(members, JsonLists.Writer<Member>(Write));
     }

@@ -48,7 +48,8 @@ internal sealed class AgentServicesEndpoint(
 
         IReadOnlyList<NodeService> services = agent.State.Services();
         if (services.Count >= ConnectionThread.LongList) await ConnectionThread.LeaveAsync();
-        if (!caller.ReadsServices) services = [.. services.Where(service => caller.MayRead(AccessResource.Service, service.Service))];
+        if (!caller.ReadsServices)
+            services = AgentAuthorization.Filter(exchange, services, service => caller.MayRead(AccessResource.Service, service.Service));
         if (await exchange.FilterAsync(services, test) is not { } selected) return;
         exchange.Json((services: selected, datacenter), static (writer, value) =>
         {
