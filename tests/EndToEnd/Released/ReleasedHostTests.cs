@@ -19,6 +19,8 @@ public sealed class ReleasedHostTests
         using Agent server = await data.StartAsync("s1/data", "127.0.39.10", StoredGossipPort);
         JsonObject results = data.Read("c1/data/check-results.json");
         results["BootID"] = (await File.ReadAllTextAsync("/proc/sys/kernel/random/boot_id")).Trim();
+        // Otherwise, a check whose first run precedes the request below would turn critical.
+        foreach ((_, JsonNode? result) in results["Checks"]!.AsObject()) result!["Trusted"] = true;
         await File.WriteAllTextAsync(data.GetPath("c1/data/check-results.json"), results.ToJsonString());
 
         using Agent client = await StartAsync(data, "c1", "-node=c1", "-bind=127.0.39.11", $"-data-dir={data.GetPath("c1/data")}");
