@@ -111,7 +111,7 @@ internal sealed class TxnService(
     /// <returns>The errors found before any operation runs, or null if there are none.</returns>
     private TxnResponse? Prepare(IReadOnlyList<TxnOp> ops, ResolvedToken caller, out IReadOnlyList<TxnOp> prepared)
     {
-        var authorization = new TxnAuthorization(caller.Authorizer, server.Store.Current, TxnAuthorization.IndexServices(ops), escapeHatches);
+        TxnAuthorization authorization = new(caller.Authorizer, server.Store.Current, TxnAuthorization.IndexServices(ops), escapeHatches);
         List<TxnError>? errors = null;
         var all = new TxnOp[ops.Count];
         for (int i = 0; i < all.Length; i++)
