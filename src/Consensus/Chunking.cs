@@ -21,6 +21,8 @@ public static class Chunking
     /// <summary>The error returned when the last chunk did not complete the command, because chunks were lost in a leader change.</summary>
     public const string Resubmit = "please resubmit call for rechunking";
 
+    private const string TooLarge = "command too large";
+
     /// <summary>The message type of KV commands, the only commands that are chunked.</summary>
     private const byte KvCommand = 2;
 
@@ -32,8 +34,11 @@ public static class Chunking
     public static string? FindError(int length, bool isSplit)
     {
         int max = isSplit ? CommandMax : EntryMax;
-        return length <= max ? null : $"command too large ({length} bytes), max size: {max} bytes";
+        return length <= max ? null : $"{TooLarge} ({length} bytes), max size: {max} bytes";
     }
+
+    /// <summary>Returns whether an error comes from <see cref="FindError"/>.</summary>
+    public static bool IsTooLarge(string error) => error.StartsWith(TooLarge, StringComparison.Ordinal);
 
     /// <summary>Splits a command into chunks that reference the command's memory.</summary>
     /// <param name="operation">A random ID shared by all chunks of the command.</param>

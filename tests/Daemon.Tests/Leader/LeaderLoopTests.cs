@@ -114,11 +114,14 @@ public sealed class LeaderLoopTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Server_that_cannot_establish_leadership_transfers_it()
+    public async Task Server_that_cannot_establish_leadership_transfers_it_after_a_delay()
     {
         _second.Start = static _ => Task.FromResult<string?>("no luck");
+        long elected = _time.GetTimestamp();
         _raft.Lead(true);
-        await Until.True(() => _raft.Transfers == 1 && !_first.Runs);
+        await Until.True(() => _second.Starts == 1 && !_first.Runs);
+        await _time.AdvanceUntil(s_step, () => _raft.Transfers == 1 && !_raft.IsLeader);
+        Assert.True(_time.GetElapsedTime(elected) >= LeaderLoop.HandOverDelay);
         Assert.False(_loop.ConsistentReadReady);
         Assert.Empty(_membership.Calls);
         _second.Start = static _ => Task.FromResult<string?>(null);
@@ -144,6 +147,16 @@ public sealed class LeaderLoopTests : AsyncDisposableTest
         _raft.Lead(true);
         await _time.AdvanceUntil(s_step, () => _loop.ConsistentReadReady);
         Assert.Equal(2, _first.Starts);
+    }
+
+    [Fact]
+    public async Task Member_that_cannot_be_reconciled_does_not_revoke_leadership()
+    {
+        _membership.OnAdd = static _ => throw new InvalidOperationException("oops");
+        _raft.Lead(true);
+        await _time.AdvanceUntil(s_step, () => _membership.Calls.Count >= 3);
+        Assert.True(_loop.ConsistentReadReady);
+        Assert.Equal(1, _first.Starts);
     }
 
     [Fact]

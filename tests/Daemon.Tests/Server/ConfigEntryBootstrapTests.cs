@@ -1,4 +1,8 @@
+using Consul.Fast.Consensus;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Server;
+using Consul.Fast.Daemon.Tests.Acl;
+using Consul.Fast.Daemon.Tests.Leader;
 using Consul.Fast.Storage.ConfigEntries;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -36,8 +40,34 @@ public sealed class ConfigEntryBootstrapTests
         ulong written = server.Raft.LastIndex;
         Assert.Null(await bootstrap.StartAsync(default));
         Assert.Equal(written, server.Raft.LastIndex);
-        bootstrap.Entries = [new ServiceSplitterConfigEntry { Name = "tcp" }];
-        Assert.StartsWith(
-            "Failed to apply configuration entry \"service-splitter\" / \"tcp\": ", await bootstrap.StartAsync(default), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Error_of_Raft_is_not_skipped()
+    {
+        await using TestServer server = await TestServer.StartAsync();
+        var bootstrap = new ConfigEntryBootstrap(server, new CommandProposer(new StubConsensus()), NullLogger.Instance)
+        {
+            Entries = [new ServiceConfigEntry { Name = "web" }],
+        };
+        Assert.EndsWith(RaftErrors.NotLeader, await bootstrap.StartAsync(default), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Intentions_are_written_once_the_legacy_ones_are_migrated()
+    {
+        var routing = new PrimaryRouting(isEnabled: true, "dc1", "dc1", static () => false) { HasMesh = true };
+        await using TestServer server = await TestServer.StartAsync(acl: new TestAcl { Routing = routing });
+        var bootstrap = new ConfigEntryBootstrap(server, server.Commands, NullLogger.Instance)
+        {
+            Entries = [new ServiceIntentionsConfigEntry { Name = "web" }],
+        };
+        Assert.Null(await bootstrap.StartAsync(default));
+        Assert.False(IsStored());
+        await server.MigrateIntentionsAsync();
+        await Until.True(IsStored);
+        await bootstrap.StopAsync();
+
+        bool IsStored() => server.Store.Current.ConfigEntry(ConfigEntryKinds.ServiceIntentions, "web", watches: null).Value is not null;
     }
 }

@@ -14,6 +14,8 @@ namespace Consul.Fast.Daemon.Server.Acl;
 /// </summary>
 internal sealed class AclLeaderRoutine(AclContext acl, AclConfig config, ILogger logger) : ILeaderRoutine
 {
+    private const string ManagementPolicyName = "global-management";
+
     private readonly BackgroundTask _task = new("ACL token maintenance", acl.Server.Time, logger);
     private volatile string _masterToken = config.Tokens.Master;
 
@@ -39,7 +41,7 @@ internal sealed class AclLeaderRoutine(AclContext acl, AclConfig config, ILogger
     {
         AclLog.Initializing(logger);
         if (await StorePolicyAsync() is { } noPolicy) return "failed to create global-management policy: " + noPolicy;
-        if (acl.Server.Config.ApiVersion.CreatesReadOnlyPolicy && await ReadOnlyPolicy.EnsureAsync(acl) is { } failed) return failed;
+        if (acl.Server.Config.ApiVersion.CreatesReadOnlyPolicy && await StoreReadOnlyPolicyAsync() is { } failed) return failed;
         // The master token bootstraps ACLs, so it comes second: if leadership is lost in between, the next leader completes the work.
         if (await new InitialTokens(acl, logger).StoreAsync(config) is { } noTokens) return "failed to create initial tokens: " + noTokens;
         if (_masterToken is { Length: > 0 } master && await StoreMasterAsync(master) is { } noMaster)
@@ -48,16 +50,18 @@ internal sealed class AclLeaderRoutine(AclContext acl, AclConfig config, ILogger
     }
 
     /// <summary>
-    /// Creates or repairs the global-management policy. It keeps any name that operators gave it, but always has the built-in rules.
+    /// Creates or repairs the global-management policy. It keeps any name that operators gave it, but always has the built-in rules. If
+    /// another policy has the default name, it is named by its ID. It cannot be skipped, because the master token needs it.
     /// </summary>
     private async ValueTask<string?> StorePolicyAsync()
     {
         AclPolicy? stored = acl.State.AclPolicy(AclPolicy.GlobalManagementId, null).Value;
         if (stored?.Rules == AclPolicy.GlobalManagementRules) return null;
+        bool isNameFree = acl.State.AclPolicyByName(ManagementPolicyName, null).Value is null;
         var policy = new AclPolicy
         {
             Id = AclPolicy.GlobalManagementId,
-            Name = stored?.Name ?? "global-management",
+            Name = stored?.Name ?? (isNameFree ? ManagementPolicyName : AclPolicy.GlobalManagementId),
             Description = stored?.Description ?? "Builtin Policy that grants unlimited access",
             Rules = AclPolicy.GlobalManagementRules,
         };
@@ -65,6 +69,13 @@ internal sealed class AclLeaderRoutine(AclContext acl, AclConfig config, ILogger
         if (await acl.ApplyAsync(new AclPolicySetRequest([policy])) is { } error) return error;
         AclLog.PolicyCreated(logger);
         return null;
+    }
+
+    private ValueTask<string?> StoreReadOnlyPolicyAsync()
+    {
+        if (acl.State.AclPolicyByName(ReadOnlyPolicy.Name, null).Value is not { } named) return ReadOnlyPolicy.EnsureAsync(acl);
+        if (named.Id != AclPolicy.GlobalReadOnlyId) AclLog.BuiltInNameTaken(logger, ReadOnlyPolicy.Name, named.Id);
+        return default;
     }
 
     private async ValueTask<string?> StoreMasterAsync(string master)
@@ -108,7 +119,17 @@ internal sealed class AclLeaderRoutine(AclContext acl, AclConfig config, ILogger
     private async ValueTask<string?> RemoveHiddenAsync()
     {
         if (acl.State.AclTokenBySecret(AclAuthorization.Hidden, null).Value is not { } token) return null;
-        return await acl.ApplyAsync(new AclTokenDeleteRequest([token.AccessorId])) is { } error
-            ? "failed to remove token with a redacted secret: " + error : null;
+        if (token.AccessorId == AclToken.AnonymousId)
+        {
+            // The anonymous token cannot be deleted, so this copy of it loses its permissions instead.
+            var empty = new AclToken { AccessorId = token.AccessorId, SecretId = token.SecretId, CreateTime = token.CreateTime };
+            return Describe(await acl.ApplyAsync(new AclTokenSetRequest { Tokens = [empty] }));
+        }
+
+        return Describe(token.AccessorId.Length > 0
+            ? await acl.ApplyAsync(new AclTokenDeleteRequest([token.AccessorId]))
+            : await acl.ApplyAsync(new LegacyAclRequest { Op = LegacyAclRequest.Delete, Acl = new LegacyAcl { Id = token.SecretId } }));
+
+        static string? Describe(string? error) => error is null ? null : "failed to remove token with a redacted secret: " + error;
     }
 }

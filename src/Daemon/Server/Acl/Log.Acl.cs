@@ -49,4 +49,8 @@ internal static partial class AclLog
 
     [LoggerMessage(5954, LogLevel.Information, "Created initial ACL tokens from configuration: amount={Amount}")]
     public static partial void InitialTokensCreated(ILogger logger, int amount);
+
+    [LoggerMessage(5958, LogLevel.Warning,
+        "skipped a built-in ACL policy, because another policy has its name; rename that policy: name={Name} policy={Id}")]
+    public static partial void BuiltInNameTaken(ILogger logger, string name, string id);
 }

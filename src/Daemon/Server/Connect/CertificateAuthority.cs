@@ -36,8 +36,8 @@ internal sealed partial class CertificateAuthority(ConnectContext context, ILogg
         // Leadership waits only for the built-in provider, which needs nothing but Raft.
         string provider = (context.State.CaConfiguration(watches: null) ?? context.Options.Initial).Provider;
         bool isLocal = context.IsPrimary && provider == CaProviders.BuiltIn;
-        if (isLocal) await CheckAsync(term);
-        List<Func<CancellationToken, Task>> loops = [_ => MaintainAsync(term, isChecked: isLocal), PruneAsync, ReportAsync];
+        bool isChecked = isLocal && await TryCheckAsync(term);
+        List<Func<CancellationToken, Task>> loops = [_ => MaintainAsync(term, isChecked), PruneAsync, ReportAsync];
         if (!context.IsPrimary) loops.Add(leading => FollowPrimaryAsync(term, leading));
         _task.Start(loops, term.Ended);
         return null;
@@ -69,6 +69,21 @@ internal sealed partial class CertificateAuthority(ConnectContext context, ILogg
     {
         context.Server.Metrics.IncrCounter("mesh.ca.sign.failures");
         _term?.RequestCheck(error);
+    }
+
+    /// <summary>Returns false after an exception. The stored data may cause it on every leader, so it must not end this term.</summary>
+    private async ValueTask<bool> TryCheckAsync(CaTerm term)
+    {
+        try
+        {
+            await CheckAsync(term);
+            return true;
+        }
+        catch (Exception ex) when (!term.Ended.IsCancellationRequested)
+        {
+            BackgroundTask.LogFailure(logger, ex, "CA initialization");
+            return false;
+        }
     }
 
     /// <summary>Returns the stored CA configuration. On first start, stores this agent's configuration.</summary>

@@ -11,7 +11,7 @@ namespace Consul.Fast.Daemon.Server.Leader;
 /// <summary>
 /// Runs the leader's work. After a barrier confirms leadership, it starts the timers and leader routines, enables consistent reads, and
 /// reconciles the catalog and Raft configuration with each member that changes, and with all members every minute. Losing leadership
-/// cancels all of this work. A server that fails to establish leadership transfers it.
+/// cancels all of this work. A server that fails to establish leadership transfers it after <see cref="HandOverDelay"/>.
 /// </summary>
 /// <param name="routines">Additional leader routines, in start order.</param>
 /// <param name="readiness">Records whether leadership is established.</param>
@@ -26,6 +26,11 @@ internal sealed class LeaderLoop(
     IReadOnlyList<ILeaderRoutine>? routines = null,
     ServerReadiness? readiness = null) : IAsyncDisposable
 {
+    /// <summary>
+    /// Limits the rate of elections if every leader fails. It is shorter than the default <c>rpc_hold_timeout</c>, so that RPCs can still
+    /// wait for the next leader.
+    /// </summary>
+    public static readonly TimeSpan HandOverDelay = TimeSpan.FromSeconds(3);
 
     private const int TransferAttempts = 3;
     private const string NotReestablished = "leadership could not be re-established";
@@ -217,8 +222,8 @@ internal sealed class LeaderLoop(
                 }
                 else if (established)
                 {
-                    await members.ReconcileAsync(changes, leadership);
-                    await tombstones.RunAsync();
+                    await MaintainAsync(async () => await members.ReconcileAsync(changes, leadership), leadership);
+                    await MaintainAsync(async () => await tombstones.RunAsync(), leadership);
                 }
             }
         }
@@ -245,13 +250,27 @@ internal sealed class LeaderLoop(
             leadership.ThrowIfCancellationRequested();
             ServerLog.EstablishFailed(logger, error);
             await RevokeAsync();
+            await Task.Delay(HandOverDelay, time, leadership);
             return await HandOverAsync(leadership) ? TakeOver.HandedOver : TakeOver.Failed;
         }
 
         start = Stopwatch.GetTimestamp();
-        await members.ReconcileAsync(leadership);
+        await MaintainAsync(async () => await members.ReconcileAsync(leadership), leadership);
         _metrics.MeasureSince("leader.reconcile", start);
         return TakeOver.Done;
+    }
+
+    /// <summary>Runs periodic work. An exception does not revoke leadership, because the same data would cause it again.</summary>
+    private async Task MaintainAsync(Func<Task> work, CancellationToken leadership)
+    {
+        try
+        {
+            await work();
+        }
+        catch (Exception ex) when (!leadership.IsCancellationRequested)
+        {
+            BackgroundTask.LogFailure(logger, ex, "leader maintenance");
+        }
     }
 
     private async Task<string?> BarrierAsync(CancellationToken leadership)

@@ -18,7 +18,9 @@ internal sealed partial class OlderServerTracker(StateLevelGate levels, int init
     /// <inheritdoc/>
     public async ValueTask<string?> StartAsync(CancellationToken leadership)
     {
-        if (await UpdateAsync() is { } error) return $"failed to record the servers' state levels: {error}";
+        if (await levels.RecordServersAsync() is { } error) return $"failed to record the servers' state levels: {error}";
+        // The cluster works at its present level, and the loop retries the raise.
+        if (await levels.RaiseNewClusterAsync(initialLevel) is { } notRaised) LogFailed(logger, notRaised);
         _task.Start([RunAsync], leadership);
         return null;
     }
