@@ -82,6 +82,7 @@ internal sealed class ServerStorage : IDisposable
         try
         {
             FormatVersion.Check(directory, config.Server.MaxStateLevel);
+            SnapshotArchive.DeleteLeftovers(directory);
             FasterRaftLog log = FasterRaftLog.Open(directory, loggers.CreateLogger("agent.server.raft.log"));
             var snapshots = new FileSnapshotStore(directory, time, loggers.CreateLogger("agent.server.snapshot"));
             return new ServerStorage(wrapLog?.Invoke(log) ?? log, snapshots, directory, held);

@@ -49,6 +49,9 @@ public static class SnapshotArchive
         return await reader.ReadAsync(input, cancellation).ConfigureAwait(false);
     }
 
+    /// <summary>Deletes the temporary files that an earlier release or a power failure left in a directory that no reader uses.</summary>
+    public static void DeleteLeftovers(string directory) => SnapshotArchiveReader.DeleteLeftovers(directory);
+
     /// <summary>Returns the content of an archive's <c>meta.json</c>.</summary>
     public static byte[] EncodeMeta(SnapshotMeta meta) => SnapshotMetaJson.Encode(meta);
 

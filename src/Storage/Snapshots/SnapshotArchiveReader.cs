@@ -6,6 +6,7 @@ using System.Text;
 using Consul.Fast.Consensus;
 using Consul.Fast.Net;
 using Consul.Fast.Net.Platform;
+using Consul.Fast.Storage.Files;
 
 namespace Consul.Fast.Storage.Snapshots;
 
@@ -16,6 +17,8 @@ internal sealed class SnapshotArchiveReader(string temporaryDirectory) : IDispos
     private const int SmallMemberLimit = 4 << 20;
 
     private const int TarBlock = 512;
+    private const string TemporaryPrefix = "snapshot-";
+    private const string TemporarySuffix = ".tmp";
 
     private static readonly byte[] s_hashOfNothing = SHA256.HashData([]);
 
@@ -52,6 +55,12 @@ internal sealed class SnapshotArchiveReader(string temporaryDirectory) : IDispos
     }
 
     public void Dispose() => _state?.Dispose();
+
+    /// <inheritdoc cref="SnapshotArchive.DeleteLeftovers"/>
+    public static void DeleteLeftovers(string directory)
+    {
+        foreach (string path in Directory.GetFiles(directory, $"{TemporaryPrefix}*{TemporarySuffix}")) GradualDeleter.Shared.Delete(path);
+    }
 
     private static async Task ReadEndAsync(CountingStream gzip, GzipInput compressed, CancellationToken cancellation)
     {
@@ -168,19 +177,25 @@ internal sealed class SnapshotArchiveReader(string temporaryDirectory) : IDispos
         _hashes[SnapshotArchive.StateName] = hash.GetHashAndReset();
     }
 
+    /// <summary>Creates a file that vanishes even if the process is killed: Windows deletes it, and elsewhere it has no name.</summary>
     private FileStream CreateTemporaryFile()
     {
+        string path = Path.Combine(temporaryDirectory, $"{TemporaryPrefix}{Guid.NewGuid():N}{TemporarySuffix}");
+        FileStream? file = null;
         try
         {
-            return new FileStream(Path.Combine(temporaryDirectory, $"snapshot-{Guid.NewGuid():N}.tmp"), new FileStreamOptions
+            file = new FileStream(path, new FileStreamOptions
             {
                 Mode = FileMode.CreateNew,
                 Access = FileAccess.ReadWrite,
                 Options = FileOptions.DeleteOnClose,
             }.WithMode(PlatformFiles.PrivateFile));
+            if (PlatformFiles.CanReplaceOpenFiles) File.Delete(path);
+            return file;
         }
         catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
+            file?.Dispose();
             throw new SnapshotFileException("failed to create temp snapshot file: " + FileErrorText.Describe(ex), ex);
         }
     }

@@ -62,7 +62,8 @@ public sealed class SnapshotArchiveTests : IDisposable
         using (var snapshot = await ReadAsync(archive))
         {
             Assert.Equal(State(size), Read(snapshot.State));
-            Assert.Single(Directory.GetFiles(_directory.Path));
+            // The file has no name, so a killed process leaves nothing behind.
+            Assert.Empty(Directory.GetFiles(_directory.Path));
         }
         Assert.Empty(Directory.GetFiles(_directory.Path));
     }
