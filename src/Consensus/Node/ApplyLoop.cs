@@ -101,12 +101,29 @@ internal sealed class ApplyLoop(
         statusPublisher.PublishApplied(earlier.Status.AppliedIndex, earlier.Status.AppliedTerm);
     }
 
+    /// <inheritdoc cref="RaftNode.FailUnappliedProposals"/>
+    public void FailUnappliedProposals()
+    {
+        FailWaiters(_applying, RaftErrors.LeadershipLost);
+        lock (_lock) FailWaiters(_incoming, RaftErrors.LeadershipLost);
+        _finished.Dispatch();
+    }
+
     /// <remarks>The thread pool wakes several workers for a lone item, which costs more than applying an entry.</remarks>
     protected override void Dispatch() => _threads.Post(_run ??= ((IThreadPoolWorkItem)this).Execute);
 
     protected override void Process(LoopItem item)
     {
-        ApplyIncoming();
+        try
+        {
+            ApplyIncoming();
+        }
+        catch (Exception exception)
+        {
+            // Handled here, because this item and the rest of the round must still complete.
+            OnException(exception);
+        }
+
         if (item is TurnItem turn) turn.Run(this);
     }
 
@@ -219,15 +236,18 @@ internal sealed class ApplyLoop(
 
     private void FailRest()
     {
-        foreach (CommittedEntry committed in _applying)
-        {
-            if (committed.Index > statusPublisher.Status.AppliedIndex && committed.Waiter is { } waiter)
-            {
-                _finished.Add(waiter, new ProposalResult(0, null, RaftErrors.Shutdown));
-            }
-        }
-
+        FailWaiters(_applying, RaftErrors.Shutdown);
         _applying.Clear();
+    }
+
+    private void FailWaiters(List<CommittedEntry> entries, string error)
+    {
+        for (int i = 0; i < entries.Count; i++)
+        {
+            if (entries[i].Index <= statusPublisher.Status.AppliedIndex || entries[i].Waiter is not { } waiter) continue;
+            _finished.Add(waiter, new ProposalResult(0, null, error));
+            entries[i] = entries[i] with { Waiter = null };
+        }
     }
 
     private sealed class Wake : LoopItem;

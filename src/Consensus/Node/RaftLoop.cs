@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Consensus.Node;
 
 /// <summary>The components that the Raft loop delegates to.</summary>
+/// <param name="OnFailed">Receives the exception that stops the loop.</param>
 internal sealed record RaftLoopParts(
     LogWriter Writer,
     ApplyLoop Apply,
@@ -14,7 +15,8 @@ internal sealed record RaftLoopParts(
     StatusPublisher StatusPublisher,
     TimeProvider Time,
     RaftMetrics Metrics,
-    ILogger Logger);
+    ILogger Logger,
+    Action<Exception> OnFailed);
 
 /// <summary>The loop that owns the core. All inputs to the core and all of its outputs pass through this loop.</summary>
 internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
@@ -159,6 +161,7 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
     protected override void OnException(Exception exception)
     {
         Log.LoopFailed(_parts.Logger, exception);
+        _parts.OnFailed(exception);
         Shutdown();
     }
 

@@ -32,6 +32,7 @@ public sealed class RaftNode : IConsensus, IAsyncDisposable
     private readonly ApplyLoop _apply;
     private readonly SnapshotLock _snapshotLock = new();
     private readonly WorkQueue _files = new("raft-files");
+    private readonly TaskCompletionSource<Exception> _failure = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private LogWriter? _writer;
     private RaftLoop? _loop;
     private SnapshotInstaller? _installer;
@@ -92,7 +93,7 @@ public sealed class RaftNode : IConsensus, IAsyncDisposable
         _pool = new ProposalPool(new ProposalGate(options.MaxPendingProposals, options.MaxPendingBytes, options.EnqueueTimeout, time));
         _notifier = new LeadershipNotifier(logger, isLeader => LeadershipChanged?.Invoke(isLeader));
         _metrics = new RaftMetrics(options.Metrics);
-        _apply = new ApplyLoop(machine, log, _statusPublisher, _metrics, logger, _ => _loop?.Post(new StopItem(atOnce: true)));
+        _apply = new ApplyLoop(machine, log, _statusPublisher, _metrics, logger, OnFailed);
     }
 
     /// <inheritdoc/>
@@ -118,6 +119,9 @@ public sealed class RaftNode : IConsensus, IAsyncDisposable
     public (ClusterConfiguration Configuration, ulong Index) Configuration =>
         (_statusPublisher.Configuration.Configuration, _statusPublisher.Configuration.Index);
 
+    /// <summary>Completes with the cause when the node stops itself after an exception. It cannot be started again.</summary>
+    public Task<Exception> Failure => _failure.Task;
+
     /// <summary>The snapshot policy. May be replaced at runtime.</summary>
     public SnapshotPolicy SnapshotPolicy
     {
@@ -130,6 +134,12 @@ public sealed class RaftNode : IConsensus, IAsyncDisposable
 
     /// <summary>Completes when the applied index in <see cref="Status"/> is next updated.</summary>
     public Task NextApplyAsync() => _statusPublisher.NextApplyAsync();
+
+    /// <summary>
+    /// Fails the committed proposals that wait for a blocked state machine with <see cref="RaftErrors.LeadershipLost"/>. Their entries are
+    /// still applied. Only the state machine may call this, on its blocked thread, and only while this server is not the leader.
+    /// </summary>
+    public void FailUnappliedProposals() => _apply.FailUnappliedProposals();
 
     /// <summary>Recovers the state from the stores and starts Raft. A sole voter becomes the leader shortly afterwards.</summary>
     /// <param name="bootstrap">The initial configuration. Ignored if the server already has state.</param>
@@ -145,7 +155,7 @@ public sealed class RaftNode : IConsensus, IAsyncDisposable
         RaftCore core = new(settings with { IsReadReplica = _options.IsReadReplica }, state, output);
         _writer = new LogWriter(_log, _metrics, _logger, settled => _loop!.PostInline(settled));
         _installer = new SnapshotInstaller(_apply, _snapshots, _snapshotLock, _metrics, _logger, installed => _loop!.Post(installed));
-        RaftLoopParts parts = new(_writer, _apply, _installer, _transport, _notifier, _statusPublisher, _time, _metrics, _logger);
+        RaftLoopParts parts = new(_writer, _apply, _installer, _transport, _notifier, _statusPublisher, _time, _metrics, _logger, OnFailed);
         _loop = new RaftLoop(parts, core, output, () => _time.GetElapsedTime(_started), _options.ServerAddress);
         _snapshotter = new Snapshotter(_options, _apply, _loop, _snapshots, _snapshotLock, _statusPublisher, _timers, _metrics, _logger);
         _loop.WantSnapshot = _snapshotter.Want;
@@ -257,6 +267,11 @@ public sealed class RaftNode : IConsensus, IAsyncDisposable
         // The entry is part of the restore, so it is not cancelled with the caller.
         Task<ProposalResult> entry = EnqueueAsync(new(EntryType.Noop, CancellationToken.None)).AsTask();
         return (await entry.WaitAsync(cancellation).ConfigureAwait(false)).Error;
+    }
+
+    private void OnFailed(Exception cause)
+    {
+        if (_failure.TrySetResult(cause)) _loop?.Post(new StopItem(atOnce: true));
     }
 
     private async Task StopLoopAsync(RaftLoop loop)

@@ -99,6 +99,9 @@ internal static partial class ServerLog
     [LoggerMessage(5445, LogLevel.Error, "leader routine failed, will retry")]
     public static partial void LeaderWorkFailed(ILogger logger, Exception ex);
 
+    [LoggerMessage(5448, LogLevel.Critical, "exiting, because Raft has stopped: error={Error}")]
+    public static partial void RaftStopped(ILogger logger, string error);
+
     [LoggerMessage(5480, LogLevel.Warning, "Removed Raft server: address={Address}")]
     public static partial void RaftServerRemoved(ILogger logger, string address);
 

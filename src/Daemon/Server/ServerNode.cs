@@ -132,6 +132,8 @@ internal sealed class ServerNode : IAgentRole
     /// <inheritdoc cref="IServerContext.ConsistentReadReady"/>
     public bool ConsistentReadReady => _server.ConsistentReadReady;
 
+    public bool HasRaftFailed => Raft.Node.Failure.IsCompleted;
+
     public TimeProvider Time => _server.Time;
 
     public ITokenResolver Tokens => _server.Tokens;
@@ -268,6 +270,17 @@ internal sealed class ServerNode : IAgentRole
         _ = Task.Run(leave);
     };
 
+    /// <summary>Logs the cause and ends the agent if Raft stops itself, because the server cannot recover without a restart.</summary>
+    public async Task ExitWhenRaftFailsAsync(Action exit)
+    {
+        Exception cause = await Raft.Node.Failure;
+        ServerLog.RaftStopped(Logger, cause.Message);
+        exit();
+    }
+
+    /// <summary>Fails the writes that wait for disk space. Called before the components that may wait for a write are stopped.</summary>
+    public void StopWaitingForDisk() => Raft.LevelRecorder.Stop();
+
     public void Reload(AgentConfig config)
     {
         Raft.Node.SnapshotPolicy = RaftSettings.Snapshots(config);
@@ -313,6 +326,7 @@ internal sealed class ServerNode : IAgentRole
 
     public async ValueTask DisposeAsync()
     {
+        StopWaitingForDisk();
         await _schedule.DisposeAsync();
         await _routes.DisposeAsync();
         await Network.Datacenters.DisposeAsync();
@@ -335,6 +349,7 @@ internal sealed class ServerNode : IAgentRole
         // Dispose these late, because an operator RPC may have been queued on them until now.
         _leadership.Autopilot.Dispose();
         Raft.Levels.Dispose();
+        Raft.LevelRecorder.Dispose();
         _snapshots.Dispose();
         _keyrings.Dispose();
         Raft.Storage.Dispose();

@@ -1,6 +1,7 @@
 using Consul.Fast.Consensus.Node;
 using Consul.Fast.Consensus.Transport;
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Files;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Server.Admission;
 using Consul.Fast.Daemon.Server.Restore;
@@ -14,7 +15,7 @@ namespace Consul.Fast.Daemon.Server;
 /// <summary>A server's Raft node with its stores, state machine and transport.</summary>
 internal sealed record ServerRaft(
     ServerStorage Storage, StateStore Store, ServerFence Fence, RaftPeerPolicy Peers, RaftTransport Transport, RaftNode Node,
-    StateLevelGate Levels)
+    StateLevelGate Levels, LevelRecorder LevelRecorder)
 {
     /// <summary>Creates the Raft node without starting it.</summary>
     public static ServerRaft Create(ServerDependencies agent, ServerStorage storage, ServerNetwork network)
@@ -22,14 +23,15 @@ internal sealed record ServerRaft(
         AgentConfig config = agent.Config;
         if (storage.IsEmpty) ResetClusterId(agent.Cluster, config, storage);
         ILogger logger = agent.Loggers.CreateLogger("agent.server.raft");
+        var node = new Deferred<RaftNode>();
+        var recorder = new LevelRecorder(storage, () => node.Value, agent.Time, logger);
         var store = new StateStore(
             new WatchHub(agent.Timers), agent.Time, agent.Metrics, agent.Loggers.CreateLogger("agent.fsm"), config.Limits.KvChangeLogSize)
         {
-            LevelApplying = storage.RaiseLevel,
+            LevelApplying = recorder.Record,
             ReplayEnd = storage.Log.LastIndex,
         };
         var fence = new ServerFence(agent.Cluster, config.Node.Name);
-        var node = new Deferred<RaftNode>();
         var peers = new RaftPeerPolicy(
             agent.Cluster, fence, () => storage.Level, () => node.Value, network.Servers, network.Probe, agent.Time,
             isRestored: config.Server.Restore.Length > 0);
@@ -53,8 +55,9 @@ internal sealed record ServerRaft(
             agent.Loggers.CreateLogger("agent.server"))
         {
             RaiseSeverity = config.Node.DevMode ? LogLevel.Debug : LogLevel.Warning,
+            Disk = ServerStorage.IsOnDisk(config) ? new WriteProbe(storage.TemporaryDirectory, agent.Time) : null,
         };
-        return new ServerRaft(storage, store, fence, peers, transport, node.Value, levels);
+        return new ServerRaft(storage, store, fence, peers, transport, node.Value, levels, recorder);
     }
 
     /// <summary>Returns whether Raft has any state, on disk or in memory.</summary>

@@ -68,7 +68,7 @@ public sealed class StateStore(
                     results[done++] = entry.Index <= ReplayEnd ? Replay(entry) : Apply(entry);
             }
         }
-        catch (FatalApplyException)
+        catch
         {
             _edit.Reset(_current.Tables);
             _edit.NextBatch();

@@ -226,8 +226,10 @@ public class ProposalTests
     public async Task A_state_machine_that_throws_stops_the_node()
     {
         await using SingleServer server = await SingleServer.StartAsync();
+        Assert.False(server.Node.Failure.IsCompleted);
         server.Machine.ApplyException = new InvalidOperationException("broken");
         Assert.Equal(RaftErrors.Shutdown, (await server.ProposeAsync("one")).Error);
         await Until.True(() => server.Node.Status.Role == RaftRole.Shutdown);
+        Assert.Equal("broken", (await server.Node.Failure).Message);
     }
 }

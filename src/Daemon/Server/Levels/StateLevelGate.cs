@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using Consul.Fast.Consensus;
+using Consul.Fast.Daemon.Files;
 using Consul.Fast.Daemon.Pki.Mesh;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Gossip.Membership;
@@ -32,6 +33,9 @@ internal sealed class StateLevelGate(
 
     /// <summary>How a raise is logged. It is a warning unless the cluster is never upgraded or rolled back.</summary>
     public LogLevel RaiseSeverity { get; init; } = LogLevel.Warning;
+
+    /// <summary>Tests the directory in which a raise is recorded, so that a full disk fails the raise and stalls nothing.</summary>
+    public WriteProbe? Disk { get; init; }
 
     public int Level => store.Current.Level;
 
@@ -81,7 +85,7 @@ internal sealed class StateLevelGate(
             if (feature.Level <= Level) return (0, null);
             StateLevelRules rules = CreateRules();
             int level = rules.ChooseLevel(feature, cause);
-            string? error = rules.Check(feature, cause)
+            string? error = rules.Check(feature, cause) ?? await CheckDiskAsync()
                 ?? await StoreAsync(SystemMetadataEntry.StateLevel, level.ToString(CultureInfo.InvariantCulture));
             if (error is not null) return (0, error);
             ServerLog.StateLevelRaised(logger, isExpected ? LogLevel.Information : RaiseSeverity, level, feature.Name);
@@ -154,6 +158,9 @@ internal sealed class StateLevelGate(
         if (error is null) Volatile.Write(ref _currentTerm, term);
         return error;
     }
+
+    private async ValueTask<string?> CheckDiskAsync() => Disk is not null && await Disk.FindErrorAsync() is { } error
+        ? $"cannot raise the state level, because the leader's data directory cannot be written: {error}" : null;
 
     private StateLevelRules CreateRules() => new(
         store.Current, [.. consensus.Configuration.Configuration.Servers.Select(member => (member.Address, findServer(member.Id)))],
