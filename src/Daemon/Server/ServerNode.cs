@@ -54,6 +54,7 @@ internal sealed class ServerNode : IAgentRole
 
     private readonly HeaderMatchSupport _headerMatches = new();
     private readonly ServerContext _server;
+    private readonly FirstReplicationGuard _firstReplication;
     private readonly ServerAcl _acl;
     private readonly ServerMesh _mesh;
     private readonly ServerPeering _peering;
@@ -86,19 +87,25 @@ internal sealed class ServerNode : IAgentRole
         var methods = new MethodTable(server.Tokens, loggers.CreateLogger("agent.server.acl"));
 
         _headerMatches.AddTo(methods);
-        var acl = ServerAcl.Create(rpc, methods);
-        var mesh = ServerMesh.Create(rpc, methods, acl.Failures);
+        var backups = new Deferred<BackupWriter>();
+        _firstReplication = new FirstReplicationGuard(server, rpc.Commands, FederationBackups.Open(server, backups), server.Logger);
+        var acl = ServerAcl.Create(rpc, methods, _firstReplication);
+        var mesh = ServerMesh.Create(rpc, methods, acl.Failures, _firstReplication);
         var federation = ServerFederation.Create(rpc, methods, acl.Failures);
         var keyReplication = new KvReplication(rpc, server.CreateLogger("agent.server.replication"));
         keyReplication.AddTo(methods);
         _peering = new ServerPeering(rpc, methods, mesh.Signing);
-        var leadership = ServerLeadership.Create(
-            rpc, [.. acl.LeaderRoutines, mesh.Ca, federation.LeaderRoutine, .. mesh.ConfigRoutines, keyReplication, .. _peering.Routines]);
+        var leadership = ServerLeadership.Create(rpc,
+        [
+            _firstReplication, .. acl.LeaderRoutines, mesh.Ca, federation.LeaderRoutine, .. mesh.ConfigRoutines, keyReplication,
+            .. _peering.Routines,
+        ]);
         (KeyringService keyrings, CoordinateBatcher coordinates) = AddCoreServices(rpc, methods, leadership);
         var snapshots = new SnapshotService(
             server, rpc.Gate, server.Levels, raft.Storage.Snapshots, raft.Storage.TemporaryDirectory, leadership.Loop.ReestablishAsync,
             loggers.CreateLogger("agent.server.snapshot"), leadership.ClusterId.Adopt, server.Readiness);
-        var schedule = new SnapshotSchedule(server, config, snapshots, raft.Storage.TemporaryDirectory, server.Logger);
+        backups.Set(new BackupWriter(snapshots, raft.Storage.TemporaryDirectory, time, server.Logger));
+        var schedule = new SnapshotSchedule(server, config, backups.Value, server.Logger);
         AddRecoveryServices(server, methods, mesh, schedule);
 
         ServerRoutes routed = routes.Set(new ServerRoutes(
@@ -350,6 +357,7 @@ internal sealed class ServerNode : IAgentRole
         _leadership.Autopilot.Dispose();
         Raft.Levels.Dispose();
         Raft.LevelRecorder.Dispose();
+        _firstReplication.Dispose();
         _snapshots.Dispose();
         _keyrings.Dispose();
         Raft.Storage.Dispose();

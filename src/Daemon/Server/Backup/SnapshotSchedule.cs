@@ -2,21 +2,16 @@ using System.Diagnostics;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
-using Consul.Fast.Daemon.Rpc;
-using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Net;
 using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Files;
-using Consul.Fast.Storage.Inspection;
-using Consul.Fast.Storage.Snapshots;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Backup;
 
 /// <summary>
 /// Saves snapshots on a schedule. Each server saves its own, so every server has the complete series, leader changes leave no gaps, and
-/// losing a host does not lose the backups. A snapshot gets its final name only after it has been verified by restoring it into a scratch
-/// state store.
+/// losing a host does not lose the backups.
 /// </summary>
 internal sealed class SnapshotSchedule : IAsyncDisposable
 {
@@ -24,8 +19,7 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
     private static readonly TimeSpan s_retry = TimeSpan.FromMinutes(1);
 
     private readonly IServerContext _server;
-    private readonly ISnapshots _snapshots;
-    private readonly string _temporaryDirectory;
+    private readonly BackupWriter _writer;
     private readonly ILogger _logger;
     private readonly SemaphoreSlim _changed = new(0);
     private readonly WorkQueue _disk = new("snapshot-schedule");
@@ -33,14 +27,10 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
     private volatile SnapshotScheduleConfig _config;
     private volatile string _failure = "";
 
-    /// <param name="snapshots">Creates snapshots from this server's local state.</param>
-    /// <param name="temporaryDirectory">The directory where a snapshot is unpacked for verification.</param>
-    public SnapshotSchedule(
-        IServerContext server, AgentConfig config, ISnapshots snapshots, string temporaryDirectory, ILogger logger)
+    public SnapshotSchedule(IServerContext server, AgentConfig config, BackupWriter writer, ILogger logger)
     {
         _server = server;
-        _snapshots = snapshots;
-        _temporaryDirectory = temporaryDirectory;
+        _writer = writer;
         _logger = logger;
         _config = config.SnapshotSchedule;
         _task = new BackgroundTask("snapshot schedule", server.Time, logger);
@@ -94,6 +84,8 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
             }
 
             var files = new BackupFiles(config.Path, _server.NodeName);
+            // A killed server may have left an unfinished snapshot.
+            await _disk.RunAsync(() => _writer.Remove(files.Temporary));
             DateTime[] saved = await _disk.RunAsync(() => ListTimes(files));
             ReportLastSuccess(saved);
             TimeSpan wait = delay > TimeSpan.Zero ? delay : UntilNext(saved, config);
@@ -175,66 +167,14 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
         return true;
     }
 
-    /// <returns>An error message, or null on success. A failed save leaves no file behind.</returns>
+    /// <returns>An error message, or null on success.</returns>
     private async Task<string?> SaveAsync(BackupFiles files, CancellationToken stop)
     {
         // A partitioned server has stale state, and its snapshots would push good ones out of retention.
         if (_server.Consensus.Status.LeaderAddress.Length == 0) return RpcErrors.NoLeader;
-        RpcResult<Stream> saved = await _snapshots.SaveAsync(new DcSpecificRequest { AllowStale = true, Cancellation = stop });
-        if (saved.Error is { } error) return error;
-        string temporary = files.Temporary;
-        try
-        {
-            await using (Stream archive = saved.Value) await WriteAsync(archive, temporary, stop);
-            ulong index = await ProveAsync(temporary, stop);
-            string path = files.PathAt(_server.Time.GetUtcNow().UtcDateTime);
-            await _disk.RunAsync(() => Publish(temporary, path));
-            BackupLog.Saved(_logger, path, index);
-            return null;
-        }
-        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException or InvalidDataException)
-        {
-            return FileErrorText.Describe(ex);
-        }
-        finally
-        {
-            await _disk.RunAsync(() => Remove(temporary));
-        }
-    }
-
-    private async Task WriteAsync(Stream archive, string path, CancellationToken stop)
-    {
-        await _disk.RunAsync(() => Directory.CreateDirectory(Path.GetDirectoryName(path)!));
-        using WriteBackFile file = await _disk.RunAsync(() => new WriteBackFile(path));
-        byte[] buffer = new byte[64 << 10];
-        while (await archive.ReadAsync(buffer, stop) is > 0 and int count)
-            await _disk.RunAsync(() => file.Write(buffer.AsSpan(0, count)));
-        await _disk.RunAsync(file.Complete);
-    }
-
-    /// <summary>Renames a verified snapshot durably, so that older snapshots can be pruned.</summary>
-    private void Publish(string temporary, string path)
-    {
-        File.Move(temporary, path, overwrite: true);
-        try
-        {
-            DiskSync.SyncParentDirectory(path);
-        }
-        catch (IOException)
-        {
-            // A snapshot that may vanish must not count towards the retention.
-            Remove(path);
-            throw;
-        }
-    }
-
-    /// <summary>Verifies the snapshot file by restoring it as a server would. Returns its index.</summary>
-    private async Task<ulong> ProveAsync(string path, CancellationToken stop)
-    {
-        using ReadSnapshot snapshot = await SavedState.OpenAsync(path, _temporaryDirectory, stop);
-        ScratchState state = await _disk.RunAsync(() => ScratchState.Restore(snapshot.State));
-        if (state.FindErrors(snapshot.Meta.Index) is [{ } first, ..]) BackupLog.StateWouldDiffer(_logger, path, first);
-        return snapshot.Meta.Index;
+        RpcResult<SavedBackup> saved = await _writer.SaveAsync(files, stop);
+        if (saved.Error is null) BackupLog.Saved(_logger, saved.Value.Path, saved.Value.Index);
+        return saved.Error;
     }
 
     private void Prune(BackupFiles files, SnapshotScheduleConfig config)
@@ -248,18 +188,6 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
         catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
             BackupLog.NotPruned(_logger, config.Path, FileErrorText.Describe(ex));
-        }
-    }
-
-    private void Remove(string path)
-    {
-        try
-        {
-            if (File.Exists(path)) GradualDeleter.Shared.Delete(path);
-        }
-        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
-        {
-            BackupLog.NotPruned(_logger, path, FileErrorText.Describe(ex));
         }
     }
 }

@@ -18,7 +18,7 @@ internal sealed record ServerMesh(
     CertificateAuthority Ca, ConnectCaService Signing, ConfigEntryBootstrap Bootstrap, IReadOnlyList<ILeaderRoutine> ConfigRoutines)
 {
     /// <summary>Registers the mesh services and creates the leader routines.</summary>
-    public static ServerMesh Create(RpcContext rpc, MethodTable methods, ReplicationFailures failures)
+    public static ServerMesh Create(RpcContext rpc, MethodTable methods, ReplicationFailures failures, FirstReplicationGuard guard)
     {
         ServerContext server = rpc.Server;
         AgentConfig config = server.Agent.Config;
@@ -38,9 +38,9 @@ internal sealed record ServerMesh(
 
         var migration = new IntentionMigration(
             server, rpc.Commands, rpc.Others, () => server.Network.Servers.All.All(static each => each.KnowsIntentionEntries), token,
-            server.Logger);
+            server.Logger, guard);
         var replication = new ConfigEntryReplication(
-            server, rpc.Commands, rpc.Others, token, failures, server.CreateLogger("agent.server.replication.config_entry"));
+            server, rpc.Commands, rpc.Others, token, failures, server.CreateLogger("agent.server.replication.config_entry"), guard);
         var bootstrap = new ConfigEntryBootstrap(server, rpc.Commands, server.Logger) { Entries = config.BootstrapEntries };
         return new ServerMesh(ca, signing, bootstrap, [migration, replication, bootstrap]);
     }

@@ -4,6 +4,7 @@ using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Server.Forwarding;
 using Consul.Fast.Daemon.Server.Leader;
 using Consul.Fast.Daemon.Server.Replication;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.ConfigEntries;
@@ -21,8 +22,8 @@ namespace Consul.Fast.Daemon.Server.Intentions;
 /// <param name="isKnownToAll">Whether all servers support intentions as config entries.</param>
 /// <param name="token">Returns the token for RPCs to the primary datacenter.</param>
 internal sealed class IntentionMigration(
-    IServerContext server, CommandProposer commands, DatacenterCaller others, Func<bool> isKnownToAll, Func<string> token, ILogger logger)
-    : ILeaderRoutine
+    IServerContext server, CommandProposer commands, DatacenterCaller others, Func<bool> isKnownToAll, Func<string> token, ILogger logger,
+    FirstReplicationGuard? guard = null) : ILeaderRoutine
 {
     private static readonly TimeSpan s_retryInterval = TimeSpan.FromSeconds(5);
 
@@ -96,6 +97,9 @@ internal sealed class IntentionMigration(
             if (entry is not null || unverified is not null) return (false, unverified?.Message);
         }
 
+        IEnumerable<string> names = destinations.Distinct().Select(static name => GoText.Quote(name));
+        if (guard is not null && await guard.PrepareAsync(FirstReplicationGuard.LegacyIntentions, names, leading) is { } unsaved)
+            return (false, unsaved.Message);
         return await FinishAsync() is { } unfinished ? (false, unfinished) : (true, null);
     }
 

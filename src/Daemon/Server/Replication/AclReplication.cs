@@ -15,7 +15,8 @@ namespace Consul.Fast.Daemon.Server.Replication;
 /// </summary>
 /// <param name="replicatesTokens">Whether to replicate tokens too, so that they remain usable when the primary is unreachable.</param>
 /// <param name="token">Returns the replication token. Replication does not run while it is empty.</param>
-internal sealed class AclReplication(AclContext acl, bool replicatesTokens, Func<string> token, ILogger logger) : ILeaderRoutine
+internal sealed class AclReplication(
+    AclContext acl, bool replicatesTokens, Func<string> token, ILogger logger, FirstReplicationGuard? guard = null) : ILeaderRoutine
 {
     private readonly Lock _gate = new();
     private AclReplicationStatus _status = new();
@@ -73,7 +74,7 @@ internal sealed class AclReplication(AclContext acl, bool replicatesTokens, Func
     private Func<CancellationToken, Task> CreateLoop<TListed, T>(
         ReplicatedKind<TListed, T> kind, Func<AclReplicationStatus, ulong, AclReplicationStatus> reached)
     {
-        var replicator = new AclReplicator<TListed, T>(kind, acl, token, logger);
+        var replicator = new AclReplicator<TListed, T>(kind, acl, token, logger, guard);
         var primary = new PrimaryReader(acl.Server, acl.Others, token, logger);
         var loop = new ReplicationLoop(replicator, primary, acl.Server, Failures, logger)
         {

@@ -9,8 +9,8 @@ namespace Consul.Fast.Daemon.Server.Replication;
 /// never filters them, so an object that is missing from a list was deleted.
 /// </summary>
 /// <param name="token">Returns the replication token. Replication does not run while it is empty.</param>
-internal sealed class AclReplicator<TListed, T>(ReplicatedKind<TListed, T> kind, AclContext acl, Func<string> token, ILogger logger)
-    : IReplicator
+internal sealed class AclReplicator<TListed, T>(
+    ReplicatedKind<TListed, T> kind, AclContext acl, Func<string> token, ILogger logger, FirstReplicationGuard? guard = null) : IReplicator
 {
     private const int DeletionsMax = 4096;
     private const int FetchedMax = 1024;
@@ -21,7 +21,7 @@ internal sealed class AclReplicator<TListed, T>(ReplicatedKind<TListed, T> kind,
     private static readonly TimeSpan s_betweenBatches = TimeSpan.FromMilliseconds(10);
 
     /// <inheritdoc/>
-    public string Name { get; } = "acl-" + kind.Plural;
+    public string Name { get; } = kind.Name;
 
     /// <inheritdoc/>
     public bool IsWanted => token().Length > 0;
@@ -35,6 +35,7 @@ internal sealed class AclReplicator<TListed, T>(ReplicatedKind<TListed, T> kind,
         if (leading.IsCancellationRequested) return null;
         long start = Stopwatch.GetTimestamp();
         var comparison = ListComparison.Create(kind.Here(acl), list.Value.Select(kind.Describe));
+        if (guard is not null && await guard.PrepareAsync(Name, ListReplaced(comparison), leading) is { } unsaved) return unsaved;
         if (await DeleteAsync(comparison.Deleted, leading) is { } undeleted) return undeleted;
         RpcResult<List<T>> changed = await FetchAsync(primary, list.Value, comparison.Changed, leading);
         if (changed.Error is { } unfetched)
@@ -43,6 +44,13 @@ internal sealed class AclReplicator<TListed, T>(ReplicatedKind<TListed, T> kind,
         acl.Server.Metrics.MeasureSince($"leader.replication.acl.{kind.Singular}.apply", start);
         ReplicationLog.Replicated(logger, kind.Plural, comparison.Deleted.Count, comparison.Changed.Count, primary.Index);
         return null;
+    }
+
+    private IEnumerable<string> ListReplaced(ListComparison comparison)
+    {
+        IEnumerable<string> overwritten =
+            comparison.Changed.Intersect(kind.Here(acl).Select(static local => local.Id), StringComparer.OrdinalIgnoreCase);
+        foreach (string id in comparison.Deleted.Concat(overwritten)) yield return kind.GetName(acl, id);
     }
 
     private async ValueTask<ReplicationError?> DeleteAsync(IReadOnlyList<string> ids, CancellationToken leading)

@@ -9,7 +9,7 @@ namespace Consul.Fast.Daemon.Server.Replication;
 /// <param name="token">Returns the replication token.</param>
 internal sealed class ConfigEntryReplication(
     IServerContext server, CommandProposer commands, DatacenterCaller others, Func<string> token, ReplicationFailures failures,
-    ILogger logger) : ILeaderRoutine
+    ILogger logger, FirstReplicationGuard? guard = null) : ILeaderRoutine
 {
     private readonly BackgroundTask _task = new("config entry replication", server.Time, logger);
 
@@ -17,7 +17,7 @@ internal sealed class ConfigEntryReplication(
     public ValueTask<string?> StartAsync(CancellationToken leadership)
     {
         if (server.Acl.IsPrimary) return default;
-        var replicator = new ConfigEntryReplicator(server, commands, logger);
+        var replicator = new ConfigEntryReplicator(server, commands, logger, guard);
         var primary = new PrimaryReader(server, others, token, logger);
         _task.Start([new ReplicationLoop(replicator, primary, server, failures, logger).RunAsync], leadership);
         return default;

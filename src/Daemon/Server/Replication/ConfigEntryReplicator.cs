@@ -3,6 +3,7 @@ using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.ConfigEntries;
 using Microsoft.Extensions.Logging;
 
@@ -12,7 +13,8 @@ namespace Consul.Fast.Daemon.Server.Replication;
 /// Replicates config entries from the primary datacenter. Entries can depend on each other, so a rejected write is retried as long as
 /// other writes succeed.
 /// </summary>
-internal sealed class ConfigEntryReplicator(IServerContext server, CommandProposer commands, ILogger logger) : IReplicator
+internal sealed class ConfigEntryReplicator(
+    IServerContext server, CommandProposer commands, ILogger logger, FirstReplicationGuard? guard = null) : IReplicator
 {
     /// <summary>The delay between writes, so that replication does not starve other writes.</summary>
     private static readonly TimeSpan s_betweenWrites = TimeSpan.FromMilliseconds(10);
@@ -27,7 +29,7 @@ internal sealed class ConfigEntryReplicator(IServerContext server, CommandPropos
     private IReadOnlyCollection<string> _warnings = [];
 
     /// <inheritdoc/>
-    public string Name => "config-entries";
+    public string Name => FirstReplicationGuard.ConfigEntries;
 
     /// <inheritdoc/>
     public bool IsWanted => true;
@@ -56,6 +58,8 @@ internal sealed class ConfigEntryReplicator(IServerContext server, CommandPropos
 
         long start = Stopwatch.GetTimestamp();
         List<ConfigEntryRequest> changes = Changes(local, remote);
+        if (guard is not null && await guard.PrepareAsync(Name, ListReplaced(local, listed.Value.Entries), leading) is { } unsaved)
+            return unsaved;
         var skipped = new List<string>();
         string? rejection = await ApplyAsync(changes, skipped, leading);
         server.Metrics.MeasureSince("leader.replication.config-entries.apply", start);
@@ -97,6 +101,14 @@ internal sealed class ConfigEntryReplicator(IServerContext server, CommandPropos
                 .OrderBy(GetRank).Select(WithoutStatus)
                 .Select(static entry => new ConfigEntryRequest { Op = ConfigEntryRequest.Upsert, Entry = entry }),
         ];
+    }
+
+    /// <summary>Names the local entries that the primary does not list unchanged, which this round or a later one replaces.</summary>
+    private static IEnumerable<string> ListReplaced(IReadOnlyList<IConfigEntry> here, IReadOnlyList<IConfigEntry> listed)
+    {
+        HashSet<(string, string)> changed = [.. Changes(here, listed).Select(static change => GetKey(change.Entry))];
+        foreach (IConfigEntry entry in here.Where(entry => changed.Contains(GetKey(entry))))
+            yield return $"{entry.EntryKind} {GoText.Quote(entry.Name)}";
     }
 
     /// <summary>The leader of each datacenter computes its own statuses.</summary>

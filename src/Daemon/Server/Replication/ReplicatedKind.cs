@@ -13,6 +13,9 @@ internal abstract class ReplicatedKind<TListed, T>
     /// <summary>The plural name of the kind, such as <c>policies</c>.</summary>
     public abstract string Plural { get; }
 
+    /// <inheritdoc cref="IReplicator.Name"/>
+    public string Name => "acl-" + Plural;
+
     /// <summary>The permission that replication needs in the primary datacenter.</summary>
     public virtual string Permission => "acl:read";
 
@@ -20,6 +23,9 @@ internal abstract class ReplicatedKind<TListed, T>
 
     /// <summary>Returns an object's ID for the log; never a secret.</summary>
     public abstract string GetId(T item);
+
+    /// <summary>Returns the name of a local object for the log, or else its ID; never a secret.</summary>
+    public virtual string GetName(AclContext acl, string id) => id;
 
     public abstract IEnumerable<ListedObject> Here(AclContext acl);
 

@@ -32,6 +32,8 @@ internal sealed class ReplicatedPolicies : ReplicatedKind<PolicyStub, AclPolicy>
 
     public override string GetId(AclPolicy item) => item.Id;
 
+    public override string GetName(AclContext acl, string id) => acl.State.AclPolicy(id, null).Value?.Name ?? id;
+
     public override int GetSize(AclPolicy item) =>
         64 + item.Id.Length + item.Name.Length + item.Description.Length + item.Rules.Length
         + (item.Datacenters?.Sum(static datacenter => datacenter.Length) ?? 0);
@@ -71,6 +73,8 @@ internal sealed class ReplicatedRoles : ReplicatedKind<AclRole, AclRole>
         new(RpcResult<IReadOnlyList<AclRole>>.Ok(listed));
 
     public override string GetId(AclRole item) => item.Id;
+
+    public override string GetName(AclContext acl, string id) => acl.State.AclRole(id, null).Value?.Name ?? id;
 
     public override int GetSize(AclRole item) => 60 + item.Id.Length + item.Name.Length + item.Description.Length
         + AclSizes.Measure(item.Policies) + AclSizes.Measure(item.ServiceIdentities, item.NodeIdentities)

@@ -42,4 +42,10 @@ public sealed record SystemMetadataEntry(string Key, string Value, ulong CreateI
 
     /// <summary>The key for the record of when servers of lower state levels were last members of the cluster.</summary>
     public const string OlderServers = "older-servers";
+
+    /// <summary>
+    /// The key for the primary datacenter, followed by the kinds of objects that have not been compared with the primary's yet, all
+    /// separated by spaces. Absent in a datacenter that was never a secondary under a release after 0.3.0.
+    /// </summary>
+    public const string ReplicationSource = "replication-source";
 }
