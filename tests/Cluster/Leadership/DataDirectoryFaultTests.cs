@@ -40,7 +40,26 @@ public sealed class DataDirectoryFaultTests
     });
 
     [Fact]
-    public Task Stalled_servers_hold_few_elections_and_can_restart() => VirtualCluster.RunAsync(seed: 1, async cluster =>
+    public Task Stalled_follower_can_restart() => VirtualCluster.RunAsync(seed: 1, async cluster =>
+    {
+        await cluster.StartServersAsync(3);
+        ClusterAgent leader = await cluster.AgreeOnLeaderAsync(3), follower = cluster.FindFollower(leader);
+        DirectoryInfo obstacle = BlockVersionFile(follower);
+        (await leader.Api.Put(Raise)).Expect(200);
+        await cluster.UntilLoggedAsync(follower, Stalled);
+
+        Task stopped = follower.StopAsync();
+        await cluster.UntilAsync(() => Task.FromResult(stopped.IsCompleted), "the shutdown", TimeSpan.FromSeconds(15));
+        await stopped;
+        await follower.StartAsync();
+        await cluster.UntilLoggedAsync(follower, "retrying every second", times: 2);
+
+        obstacle.Delete();
+        await cluster.UntilAsync(() => Task.FromResult(follower.Server.Store.Current.Level == 5), "the level");
+    });
+
+    [Fact]
+    public Task Stalled_servers_hold_few_elections_and_resume() => VirtualCluster.RunAsync(seed: 1, async cluster =>
     {
         ClusterAgent[] servers = await cluster.StartServersAsync(3);
         ClusterAgent leader = await cluster.AgreeOnLeaderAsync(3), follower = cluster.FindFollower(leader);
@@ -51,11 +70,6 @@ public sealed class DataDirectoryFaultTests
         await cluster.Delay(TimeSpan.FromSeconds(19));
         // Each server transfers leadership at most once in five seconds.
         Assert.InRange(leader.Server.Consensus.Status.Term - term, 1ul, 12ul);
-        Task stopped = follower.StopAsync();
-        await cluster.UntilAsync(() => Task.FromResult(stopped.IsCompleted), "the shutdown", TimeSpan.FromSeconds(15));
-        await stopped;
-        await follower.StartAsync();
-        await cluster.UntilLoggedAsync(follower, "retrying every second", times: 2);
 
         foreach (DirectoryInfo obstacle in obstacles) obstacle.Delete();
         await raise;
