@@ -5,6 +5,7 @@ using Consul.Fast.Net;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Tasks;
 using Consul.Fast.Net.Transport;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Abstractions;
 using Microsoft.AspNetCore.Http;
@@ -21,6 +22,8 @@ namespace Consul.Fast.Daemon.Http;
 internal sealed class HttpApplication(RouteTable routes, HttpOptions options, ILogger logger, RequestMeter? meter = null)
     : IHttpApplication<HttpExchange>
 {
+    public const string InternalError = "Internal error: see the agent's log";
+
     /// <summary>Few clients show response headers, so warnings are also logged, at a limited rate.</summary>
     private readonly LogThrottle _warningLog = LogThrottle.OncePer(TimeSpan.FromMinutes(1), TimeProvider.System);
 
@@ -66,14 +69,9 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
             Report(context, start);
             return default;
         }
-        catch (OutOfMemoryException exception) when (!context.HasStarted)
-        {
-            return new ValueTask(RejectAsync(context, exception));
-        }
         catch (Exception exception) when (exception is not BadHttpRequestException)
         {
-            Fail(context, exception);
-            return default;
+            return new ValueTask(FailAsync(context, exception));
         }
     }
 
@@ -101,13 +99,9 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
             await exchange.CompleteAsync();
             Report(exchange, start);
         }
-        catch (OutOfMemoryException exception) when (!exchange.HasStarted)
-        {
-            await RejectAsync(exchange, exception);
-        }
         catch (Exception exception) when (exception is not BadHttpRequestException)
         {
-            Fail(exchange, exception);
+            await FailAsync(exchange, exception);
         }
     }
 
@@ -241,30 +235,38 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
             HttpLog.RequestWarning(logger, exchange.Method, exchange.Route!.Pattern, exchange.RemoteEndPoint, warning);
     }
 
-    /// <summary>Responds to a request that ran out of memory. Its memory has been released, so other requests can continue.</summary>
-    private async Task RejectAsync(HttpExchange exchange, OutOfMemoryException exception)
+    /// <summary>Logs a handler's exception and responds 500. If the response has started, aborts its connection instead.</summary>
+    private async Task FailAsync(HttpExchange exchange, Exception exception)
     {
+        bool isAbandoned = IsAbandoned(exchange, exception);
+        string url = LogUrl.Redact(exchange.RawTarget);
+        if (isAbandoned) HttpLog.Abandoned(logger, url, exchange.RemoteEndPoint);
+        else if (exception is OutOfMemoryException)
+            HttpLog.OutOfMemory(logger, exchange.Method, url, exchange.RemoteEndPoint, exchange.ContentLength ?? 0, exception.Message);
+        else HttpLog.HandlerFailed(logger, exception, exchange.Method, url, exchange.RemoteEndPoint);
+
+        if (isAbandoned || exchange.HasStarted)
+        {
+            exchange.Abort();
+            return;
+        }
+
         try
         {
-            exchange.Text(StatusCodes.Status500InternalServerError, "Not enough memory for this request");
-            HttpLog.OutOfMemory(
-                logger, exchange.Method, LogUrl.Redact(exchange.RawTarget), exchange.RemoteEndPoint, exchange.ContentLength ?? 0,
-                exception.Message);
+            // The exception's message may contain data that the client must not read.
+            exchange.Error(exception is OutOfMemoryException ? "Not enough memory for this request" : InternalError);
             await exchange.CompleteAsync();
         }
         catch (Exception failure) when (failure is not BadHttpRequestException)
         {
-            Fail(exchange, failure);
+            HttpLog.Abandoned(logger, url, exchange.RemoteEndPoint);
+            exchange.Abort();
         }
     }
 
-    /// <summary>Logs a handler failure and aborts only that connection.</summary>
-    private void Fail(HttpExchange exchange, Exception exception)
-    {
-        string url = LogUrl.Redact(exchange.RawTarget);
-        // The client disconnected while its request was being read or its response written.
-        if (exception is OperationCanceledException or IOException) HttpLog.Abandoned(logger, url, exchange.RemoteEndPoint);
-        else HttpLog.HandlerFailed(logger, exception, exchange.Method, url, exchange.RemoteEndPoint);
-        exchange.Abort();
-    }
+    /// <summary>Returns whether the client disconnected while its request was being read or handled, or its response written.</summary>
+    private static bool IsAbandoned(HttpExchange exchange, Exception exception) =>
+        exception is ConnectionResetException or ConnectionAbortedException
+        || (exception is OperationCanceledException or IOException
+            && (exchange.HasStarted || exchange.ConnectionLost.IsCancellationRequested || exchange.Aborted.IsCancellationRequested));
 }

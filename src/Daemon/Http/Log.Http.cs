@@ -18,7 +18,7 @@ internal static partial class HttpLog
     [LoggerMessage(5209, LogLevel.Information, "Request cancelled: method={Method} url={Url} from={From} error={Error}")]
     public static partial void RequestCancelled(ILogger logger, string method, string url, string from, string error);
 
-    [LoggerMessage(5202, LogLevel.Error, "Request handler failed, closing the connection: method={Method} url={Url} from={From}")]
+    [LoggerMessage(5202, LogLevel.Error, "Request handler failed: method={Method} url={Url} from={From}")]
     public static partial void HandlerFailed(ILogger logger, Exception exception, string method, string url, string from);
 
     [LoggerMessage(5212, LogLevel.Error, "Connection failed: from={From}")]

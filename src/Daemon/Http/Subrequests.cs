@@ -37,7 +37,7 @@ internal sealed class Subrequests(RouteTable routes, HttpExchange caller, ILogge
             await output.CompleteAsync();
             await ConnectionThread.LeaveAsync();
             cancellation.ThrowIfCancellationRequested();
-            // A handler that threw an exception has been logged, and has produced no response.
+            // An aborted request has produced no response.
             return (exchange.HasStarted ? response.StatusCode : StatusCodes.Status500InternalServerError, body.ToArray());
         }
         finally

@@ -225,21 +225,57 @@ public sealed class HttpServerTests
         Assert.Equal("unable to parse remote addr: address @: missing port in address", await put.Content.ReadAsStringAsync());
     }
 
-    [Fact]
-    public async Task Failing_handler_closes_only_its_connection()
+    [Theory]
+    [InlineData(typeof(InvalidOperationException))]
+    [InlineData(typeof(IOException))]
+    [InlineData(typeof(OperationCanceledException))]
+    public async Task Failing_handler_responds_500_and_is_logged_once(Type type)
     {
-        await using HttpTestServer server = await HttpTestServer.StartAsync(static r =>
-        {
-            r.Add("/v1/sync", "GET", static _ => throw new InvalidOperationException("on purpose"));
-            r.Add("/v1/async", "GET", static async _ =>
+        var log = new LogLines();
+        await using HttpTestServer server = await HttpTestServer.StartAsync(
+            r =>
             {
-                await Task.Yield();
-                throw new InvalidOperationException("on purpose");
-            });
-        });
-        Assert.Equal(0, (await server.GetRawAsync("/v1/sync")).Status);
-        Assert.Equal(0, (await server.GetRawAsync("/v1/async")).Status);
+                r.Add("/v1/sync", "GET", _ => throw CreateException());
+                r.Add("/v1/async", "GET", async exchange =>
+                {
+                    exchange.Text(200, "partial result");
+                    await Task.Yield();
+                    throw CreateException();
+                });
+            },
+            logger: log);
+        foreach (string target in (string[])["/v1/sync", "/v1/async"])
+        {
+            RawResponse response = await server.GetRawAsync(target);
+            Assert.Equal((500, HttpApplication.InternalError), (response.Status, response.Body));
+        }
+
+        // Each request was sent through the fast path and through Kestrel.
+        Assert.Equal(4, log.Lines.Count(static line => line.StartsWith("Error: ", StringComparison.Ordinal)));
+
+        Exception CreateException() => (Exception)Activator.CreateInstance(type, "secret")!;
+    }
+
+    [Fact]
+    public async Task Handler_that_fails_during_its_response_closes_only_its_connection()
+    {
+        await using HttpTestServer server = await HttpTestServer.StartAsync(static r => r.Add("/v1/stream", "GET", static async exchange =>
+        {
+            await exchange.BeginStreamAsync(200, contentType: null);
+            throw new InvalidOperationException("on purpose");
+        }));
+        await Assert.ThrowsAsync<HttpRequestException>(() => server.Client.GetStringAsync("/v1/stream"));
         Assert.Equal(200, (await server.GetRawAsync("/")).Status);
+    }
+
+    [Theory]
+    [InlineData("/v1//kv/a?tag=a\u0015b")]
+    [InlineData("/v1/kv?tag=\u007f")]
+    public async Task Redirect_with_a_control_character_is_rejected(string target)
+    {
+        await using HttpTestServer server = await HttpTestServer.StartAsync(static r => r.Add("/v1/kv/", "GET", static _ => default));
+        RawResponse response = await server.GetRawAsync(target);
+        Assert.Equal((400, "Invalid query: a control character must be percent-encoded"), (response.Status, response.Body));
     }
 
     [Fact]

@@ -123,6 +123,12 @@ internal sealed partial class HttpExchange
     private void Redirect(string path)
     {
         string location = path + _target[_pathEnd..];
+        if (location.Any(char.IsControl))
+        {
+            Text(StatusCodes.Status400BadRequest, "Invalid query: a control character must be percent-encoded");
+            return;
+        }
+
         Headers.Location = location;
         if (Method != HttpMethods.Get)
         {

@@ -176,14 +176,14 @@ public sealed class ParkedQueryTests
     }
 
     [Fact]
-    public async Task Rpc_that_throws_closes_only_its_connection()
+    public async Task Rpc_that_throws_gets_a_500()
     {
         await using HttpTestServer server = await StartAsync();
-        using Socket client = await SendAsync(server, Get("a?index=1"));
+        using Socket client = await SendAsync(server, Get("a?index=1", "Connection: close\r\n"));
 
         (await NextCallAsync()).Result.SetException(new InvalidOperationException("defect"));
 
-        Assert.Empty(await HttpTestServer.ReadToEndAsync(client));
+        Assert.Equal(500, RawResponse.Parse(await HttpTestServer.ReadToEndAsync(client)).Status);
         Assert.Equal("b", (await server.GetRawAsync("/v1/kv/b?raw")).Body);
     }
 
