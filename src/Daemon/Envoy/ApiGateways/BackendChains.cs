@@ -65,7 +65,7 @@ internal static class BackendChains
     {
         double sum = weights.Sum();
         int[] scaled = [.. weights.Select(weight => (int)(weight * TotalWeight / sum))];
-        scaled[Array.IndexOf(weights, weights.Max())] += TotalWeight - scaled.Sum();
+        scaled[Array.IndexOf(weights, weights.Max())] += TotalWeight - (int)scaled.Sum(static weight => (long)weight);
         return scaled;
     }
 }

@@ -112,7 +112,7 @@ internal sealed class ChainRoutes(CompiledDiscoveryChain chain, EnvoyVersion ver
             return cluster;
         }).ToJsonArray(),
         // The rounded weights of nested splitters may not add up to 100%.
-        ["total_weight"] = version.NeedsLegacyMatchers ? splits.Sum(ScaleWeight) : null,
+        ["total_weight"] = version.NeedsLegacyMatchers ? splits.Sum(static split => (long)ScaleWeight(split)) : null,
     };
 
     private string NameCluster(DiscoveryGraphNode node) => (clusterName ?? chain.GetClusterName)(chain.GetTarget(node));

@@ -5,7 +5,8 @@ internal static class SplitWeight
 {
     public const long Whole = 10_000;
 
-    public static long Hundredths(float weight) => (long)Math.Round((double)(weight * 100f), MidpointRounding.AwayFromZero);
+    /// <remarks>Saturates at the limits of an <see cref="int"/>, so that a sum of weights cannot overflow.</remarks>
+    public static long Hundredths(float weight) => (int)Math.Round((double)(weight * 100f), MidpointRounding.AwayFromZero);
 
     public static float Round(float weight) => Hundredths(weight) / 100f;
 }
