@@ -10,9 +10,11 @@ internal static class SnapshotMetaError
     /// <param name="ex">The exception thrown by the JSON deserializer.</param>
     public static string Describe(ReadOnlySpan<byte> text, JsonException ex)
     {
-        if (new JsonScanner(text).ScanWhole() is { } error) return error;
+        var scanner = new JsonScanner(text);
+        if (scanner.ScanWhole() is { } error) return error;
         string path = ex.Path ?? "$";
-        JsonElement value = Find(JsonElement.Parse(text), path);
+        var options = new JsonDocumentOptions { MaxDepth = JsonScanner.MaxDepth };
+        JsonElement value = Find(JsonElement.Parse(scanner.NeedsRepair ? JsonRepair.Repair(text) : text, options), path);
         (string parent, string type, bool isNumber) = GetType(WithoutIndexes(path));
         if (path == "$.Peers" && value.ValueKind == JsonValueKind.String)
             return JsonBase64.TryDecode(value.GetString()!, out _, out string rejection) ? ex.Message : rejection;
@@ -55,9 +57,8 @@ internal static class SnapshotMetaError
         JsonElement value = root;
         foreach (string step in path.Replace("[", ".[", StringComparison.Ordinal).Split('.')[1..])
         {
-            if (step.StartsWith('['))
+            if (step is ['[', .. var digits, ']'] && int.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out int index))
             {
-                int index = int.Parse(step[1..^1], CultureInfo.InvariantCulture);
                 if (value.ValueKind != JsonValueKind.Array || index >= value.GetArrayLength()) return value;
                 value = value[index];
             }

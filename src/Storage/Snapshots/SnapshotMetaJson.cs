@@ -17,7 +17,7 @@ internal sealed class SnapshotMetaJson
     public int Version { get; set; }
 
     [JsonPropertyName("ID")]
-    public string Id { get; set; } = "";
+    public string? Id { get; set; }
 
     public ulong Index { get; set; }
 
@@ -83,7 +83,7 @@ internal sealed class SnapshotMetaJson
         var (configuration, index) = json.Version == 0
             ? (DecodePeers(json.Peers), json.Index)
             : (json.Configuration?.ToConfiguration() ?? ClusterConfiguration.Empty, json.ConfigurationIndex);
-        return new SnapshotMeta(json.Id, json.Index, json.Term, configuration, index, json.Size);
+        return new SnapshotMeta(json.Id ?? "", json.Index, json.Term, configuration, index, json.Size);
     }
 
     private static byte[] EncodePeers(ClusterConfiguration configuration)
@@ -120,7 +120,7 @@ internal sealed class SnapshotMetaJson
         };
 
         public ClusterConfiguration ToConfiguration() =>
-            new([.. (Servers ?? []).Select(s => new RaftServer((Suffrage)s.Suffrage, s.Id, s.Address))]);
+            new([.. (Servers ?? []).Select(s => new RaftServer((Suffrage)s.Suffrage, s.Id ?? "", s.Address ?? ""))]);
     }
 
     internal sealed class ServerJson
@@ -128,9 +128,9 @@ internal sealed class SnapshotMetaJson
         public int Suffrage { get; set; }
 
         [JsonPropertyName("ID")]
-        public string Id { get; set; } = "";
+        public string? Id { get; set; }
 
-        public string Address { get; set; } = "";
+        public string? Address { get; set; }
     }
 }
 
