@@ -51,8 +51,9 @@ internal static class JsonWebKeys
         }
     }
 
-    private static RsaVerificationKey Rsa(string id, byte[] modulus, byte[] exponent)
+    private static RsaVerificationKey? Rsa(string id, byte[] modulus, byte[] exponent)
     {
+        if (modulus.Length == 0 || exponent.Length == 0) return null;
         var parameters = new RSAParameters { Modulus = modulus, Exponent = exponent };
         RSA.Create(parameters).Dispose();
         return new RsaVerificationKey(parameters) { Id = id };
