@@ -50,3 +50,8 @@ prepare_suites() {
 test_systemd() {
     install_debian systemd procps && .ci/systemd
 }
+
+# Must follow a build.
+fuzz() {
+    install_debian util-linux iproute2 && dotnet run -c Release --no-build --project tests/Fuzz -- run --minutes 10
+}
