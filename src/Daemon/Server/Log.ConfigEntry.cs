@@ -8,7 +8,7 @@ internal static partial class ConfigEntryLog
     [LoggerMessage(5590, LogLevel.Warning, "{Warning}")]
     public static partial void Warning(ILogger logger, string warning);
 
-    [LoggerMessage(5591, LogLevel.Error,
+    [LoggerMessage(5593, LogLevel.Error,
         "skipped an entry of config_entries.bootstrap, so it has no effect; correct or remove it: kind={Kind} name={Name} error={Error}")]
     public static partial void BootstrapSkipped(ILogger logger, string kind, string name, string error);
 }
