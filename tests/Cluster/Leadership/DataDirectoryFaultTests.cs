@@ -78,6 +78,41 @@ public sealed class DataDirectoryFaultTests
         Assert.All(servers, static server => Assert.Equal(5, server.Server.Store.Current.Level));
     });
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public Task Leadership_reaches_the_only_server_that_is_not_stalled(int healthy) => VirtualCluster.RunAsync(seed: 1, async cluster =>
+    {
+        ClusterAgent[] servers = await cluster.StartServersAsync(3);
+        ClusterAgent leader = await cluster.AgreeOnLeaderAsync(3), working = servers.Except([leader]).ElementAt(healthy);
+        foreach (ClusterAgent server in servers.Except([working])) BlockVersionFile(server);
+
+        Task raise = leader.Api.Put(Raise);
+        await cluster.UntilLoggedAsync(leader, Stalled);
+        await cluster.UntilAsync(async () => (await working.Api.Put("/v1/kv/key", "value")).Status == 200, "a write", TimeSpan.FromSeconds(15));
+        await raise;
+    });
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public Task Server_stops_while_all_are_stalled(int seed) => VirtualCluster.RunAsync(seed, async cluster =>
+    {
+        ClusterAgent[] servers = await cluster.StartServersAsync(3);
+        ClusterAgent leader = await cluster.AgreeOnLeaderAsync(3), follower = cluster.FindFollower(leader);
+        DirectoryInfo[] obstacles = [.. servers.Select(BlockVersionFile)];
+        Task raise = leader.Api.Put(Raise);
+        await cluster.Delay(TimeSpan.FromSeconds(19));
+
+        await follower.StopAsync();
+
+        foreach (DirectoryInfo obstacle in obstacles) obstacle.Delete();
+        await follower.StartAsync();
+        await raise;
+        await cluster.PutAsync(follower, "key", "value");
+        await cluster.UntilAppliedAsync("key", "value");
+    });
+
     [Fact]
     public Task Start_deletes_unfinished_copies_of_the_state() => VirtualCluster.RunAsync(seed: 1, async cluster =>
     {

@@ -28,6 +28,7 @@ internal sealed partial class LevelRecorder(ServerStorage storage, Func<RaftNode
     public void Record(int level)
     {
         long? transferred = null;
+        int transfers = 0;
         for (int attempt = 0; TryWrite(level) is { } failure; attempt++)
         {
             RaftNode node = getNode();
@@ -38,8 +39,7 @@ internal sealed partial class LevelRecorder(ServerStorage storage, Func<RaftNode
             if (mayTransfer && node.Status.Role == RaftRole.Leader)
             {
                 transferred = time.GetTimestamp();
-                string? error = DedicatedWork.Wait(node.TransferLeadershipAsync(cancellation: _stop.Token));
-                if (error is not null) LogNotTransferred(logger, error);
+                if (Transfer(node, transfers++) is { } error) LogNotTransferred(logger, error);
             }
 
             // A leader's writes keep waiting, or it would authorize the next ones against a state that lacks them.
@@ -52,6 +52,15 @@ internal sealed partial class LevelRecorder(ServerStorage storage, Func<RaftNode
     public void Stop() => _stop.Cancel();
 
     public void Dispose() => _stop.Dispose();
+
+    /// <summary>Tries the other voters in turn. Raft would always choose the same one, whose disk may be full too.</summary>
+    private string? Transfer(RaftNode node, int attempt)
+    {
+        string self = node.Status.LeaderId;
+        ClusterConfiguration cluster = node.Configuration.Configuration;
+        string[] voters = [.. cluster.Servers.Select(static each => each.Id).Where(id => id != self && cluster.IsVoter(id))];
+        return DedicatedWork.Wait(node.TransferLeadershipAsync(voters.Length == 0 ? null : voters[attempt % voters.Length], _stop.Token));
+    }
 
     private IOException? TryWrite(int level)
     {
