@@ -38,6 +38,9 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
     /// <summary>How long in-flight requests may take to finish at shutdown; blocking queries would take minutes.</summary>
     private static readonly TimeSpan HttpDrainTime = TimeSpan.FromSeconds(1);
 
+    /// <summary>How long the shutdown may take after Raft has failed, when a component may wait for a result that never comes.</summary>
+    private static readonly TimeSpan FailedShutdownTimeout = TimeSpan.FromSeconds(15);
+
     private readonly AgentProcessContext _context;
     private readonly ILogger _logger;
     private readonly TimerWheel _timers;
@@ -296,6 +299,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
             _context.Time, _context.Metrics, _context.Logging, _context.Network, _context.WrapLog, _certificates.AddRenewalMethods);
         var server = new ServerNode(dependencies, _audit);
         server.LeaveWhenExcluded(LeaveAsync);
+        _ = server.ExitWhenRaftFailsAsync(() => _ended.TrySetResult(Cli.ExitCode.Error));
         return server;
     }
 
@@ -401,7 +405,17 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
 
     public async ValueTask DisposeAsync()
     {
+        Task shutdown = ShutDownAsync();
+        // The shutdown itself makes Raft fail if it waits for disk space.
+        if (Server is not null && await Task.WhenAny(shutdown, Server.RaftFailure) != shutdown)
+            shutdown = shutdown.WaitAsync(FailedShutdownTimeout, _context.Time);
+        await shutdown;
+    }
+
+    private async Task ShutDownAsync()
+    {
         ProcessLog.ShuttingDown(_logger);
+        Server?.StopWaitingForDisk();
         _files?.Dispose();
         await _certificates.DisposeAsync();
         _watches.Dispose();

@@ -139,7 +139,8 @@ internal sealed class ServerNode : IAgentRole
     /// <inheritdoc cref="IServerContext.ConsistentReadReady"/>
     public bool ConsistentReadReady => _server.ConsistentReadReady;
 
-    public bool HasRaftFailed => Raft.Node.Failure.IsCompleted;
+    /// <summary>Completes with the cause if Raft stops itself.</summary>
+    public Task<Exception> RaftFailure => Raft.Node.Failure;
 
     public TimeProvider Time => _server.Time;
 
@@ -280,7 +281,7 @@ internal sealed class ServerNode : IAgentRole
     /// <summary>Logs the cause and ends the agent if Raft stops itself, because the server cannot recover without a restart.</summary>
     public async Task ExitWhenRaftFailsAsync(Action exit)
     {
-        Exception cause = await Raft.Node.Failure;
+        Exception cause = await RaftFailure;
         ServerLog.RaftStopped(Logger, cause.Message);
         exit();
     }

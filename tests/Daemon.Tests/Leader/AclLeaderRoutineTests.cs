@@ -1,4 +1,3 @@
-using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Server.Acl;
 using Consul.Fast.Daemon.Tests.Acl;
