@@ -18,4 +18,9 @@ public sealed class ReplayTests
     /// <summary>The seeds come from the data of other projects, which may move.</summary>
     [Fact]
     public void Every_target_has_seeds() => Assert.All(TargetList.Names, static name => Assert.NotEmpty(TargetList.Find(name).ReadSeeds()));
+
+    /// <summary>No test vector has this method, so its seed comes from its declaration, which reflection finds.</summary>
+    [Fact]
+    public void Declared_methods_have_seeds() =>
+        Assert.Contains("Catalog.Deregister", RpcCodecs.ReadRequests().Select(static request => request.Method));
 }

@@ -19,7 +19,7 @@ internal static class Supervisor
         await using FileStream exclusive = File.Open(Path.Combine(Workspace.Folder(Workspace.Root), "lock"), FileMode.Create);
         Workspace.Clear(Workspace.Run);
         ProbeTable probes = ProgramCopy.CreateInstrumented(Workspace.Build);
-        foreach (string target in options.Targets) Corpus.Requeue(TargetList.Find(target));
+        foreach (string target in TargetList.Names) Corpus.Requeue(TargetList.Find(target));
         Totals totals = Totals.Load();
         // Also creates the coverage maps, which workers must not create concurrently.
         Report.Write(totals, probes);

@@ -12,7 +12,6 @@ internal static class RpcCodecs
 {
     private static readonly Dictionary<string, Codecs> Methods = (
         from type in typeof(ServiceMethod).Assembly.GetTypes()
-        where type.Namespace == typeof(ServiceMethod).Namespace
         from field in type.GetFields(BindingFlags.Public | BindingFlags.Static)
         where field.FieldType.IsAssignableTo(typeof(ServiceMethod))
         select (Codecs)typeof(RpcCodecs).GetMethod(nameof(CreateCodecs), BindingFlags.NonPublic | BindingFlags.Static)!
