@@ -141,7 +141,9 @@ internal sealed class SnapshotArchiveReader(string temporaryDirectory) : IDispos
         {
             throw Unreadable(Failed, "unexpected EOF", cut);
         }
-        catch (Exception damage) when (damage is InvalidDataException or FormatException)
+        // The tar reader reports a number out of range, or a type of member that it does not support, with a general exception.
+        catch (Exception damage) when (damage is InvalidDataException or FormatException or OverflowException or ArgumentException
+            or NotSupportedException or (InvalidOperationException and not ObjectDisposedException))
         {
             throw Unreadable(Failed, tarStream.IsDamaged ? "flate: corrupt input" : "archive/tar: invalid tar header", damage);
         }
