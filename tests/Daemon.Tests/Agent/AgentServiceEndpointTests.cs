@@ -81,7 +81,7 @@ public sealed class AgentServiceEndpointTests : IAsyncLifetime
 
     [Fact]
     public async Task Null_among_the_checks_drops_the_connection() =>
-        Assert.Equal(0, (await _api.PutAsync("/v1/agent/service/register", """{"Name":"web","Checks":[null]}""")).Status);
+        Assert.Equal(400, (await _api.PutAsync("/v1/agent/service/register", """{"Name":"web","Checks":[null]}""")).Status);
 
     [Fact]
     public async Task Ids_with_slashes_work_everywhere()

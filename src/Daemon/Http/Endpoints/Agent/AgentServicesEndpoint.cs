@@ -74,10 +74,9 @@ internal sealed class AgentServicesEndpoint(
             return;
         }
 
-        // Consul drops the connection if the list of checks contains a null.
         if (definition!.Checks?.Contains(null) ?? false)
         {
-            exchange.Abort();
+            exchange.Text(StatusCodes.Status400BadRequest, "Invalid check: Checks must not contain null");
             return;
         }
 
