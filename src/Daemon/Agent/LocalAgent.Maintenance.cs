@@ -29,7 +29,9 @@ internal sealed partial class LocalAgent
     {
         lock (_gate)
         {
-            if (state.Check(checkId) is not null) return null;
+            // A repeated request replaces the token, so that it can be rotated without returning the instance to service.
+            if (state.Check(checkId) is { } enabled)
+                return state.CheckToken(checkId) == token ? null : StoreMaintenance(enabled, token);
             if (reason.Length == 0)
             {
                 reason = $"Maintenance mode is enabled for this {what}, but no reason was provided. This is a default message.";
@@ -45,11 +47,17 @@ internal sealed partial class LocalAgent
                 Status = CheckStatus.Critical,
                 Type = MaintenanceType,
             };
-            if (RegisterCheck(check, null, token, DefinitionSource.Local, persist: false) is { } error) return error;
-            store?.SaveMaintenance(new PersistedCheck(state.Check(checkId)!, null, token, DefinitionSource.Local));
+            if (StoreMaintenance(check, token) is { } error) return error;
             logger.EnteredMaintenance(checkId);
             return null;
         }
+    }
+
+    private string? StoreMaintenance(HealthCheck check, string token)
+    {
+        if (RegisterCheck(check, null, token, DefinitionSource.Local, persist: false) is { } error) return error;
+        store?.SaveMaintenance(new PersistedCheck(state.Check(check.CheckId)!, null, token, DefinitionSource.Local));
+        return null;
     }
 
     private string? DisableMaintenance(string checkId)

@@ -16,6 +16,8 @@ public sealed class DefaultTokenRotationTests
         const string Web = """{"Name":"web","Port":80,"Check":{"TTL":"1h"},"Connect":{"SidecarService":{"Check":{"TTL":"1h"}}}}""";
         (await client.Api.Put("/v1/agent/service/register", Web)).Expect(200);
         (await client.Api.Put("/v1/agent/check/register", $$"""{"Name":"alias","AliasNode":"{{server}}"}""")).Expect(200);
+        // A repeated request replaces the token of maintenance mode.
+        (await client.Api.Put($"/v1/agent/service/maintenance/web?enable=true&token={old}")).Expect(200);
         (await client.Api.Put("/v1/agent/service/maintenance/web?enable=true")).Expect(200);
         (await client.Api.Put("/v1/agent/maintenance?enable=true")).Expect(200);
         Assert.DoesNotContain(
