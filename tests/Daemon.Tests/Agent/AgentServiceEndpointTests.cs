@@ -80,7 +80,7 @@ public sealed class AgentServiceEndpointTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Null_among_the_checks_drops_the_connection() =>
+    public async Task Null_among_the_checks_is_rejected() =>
         Assert.Equal(400, (await _api.PutAsync("/v1/agent/service/register", """{"Name":"web","Checks":[null]}""")).Status);
 
     [Fact]
