@@ -148,7 +148,15 @@ internal sealed class StreamConnection : TimerEntry, IAsyncDisposable
         byte[] framed = new byte[LengthBytes + response.Length];
         BinaryPrimitives.WriteUInt16BigEndian(framed, (ushort)response.Length);
         response.CopyTo(framed.AsMemory(LengthBytes));
-        await SendAsync(framed);
+        try
+        {
+            await SendAsync(framed);
+        }
+        catch (Exception ex) when (CloseReason.IsLoss(ex))
+        {
+            // The client has left before its response was ready.
+            _connection.Abort(CloseReason.FromException(ex));
+        }
     }
 
     private async ValueTask SendAsync(ReadOnlyMemory<byte> responses)
