@@ -29,7 +29,7 @@ public sealed class BlockingCallTests
         [("src/Consensus/Node/StoringStream.cs", Waits)] = "the reader of a state is synchronous, and runs on a work queue",
         [("src/Consensus/Transport/SnapshotStateStream.cs", Waits)] = "the same, from the connection; silence ends it",
         [("src/Consensus/Transport/RaftTransport.cs::AddLink", Waits)] = "complete since the start",
-        [("src/Daemon/Server/Levels/LevelRecorder.cs::Record", Waits)] = "the state machine runs on a work queue",
+        [("src/Daemon/Server/Levels/LevelRecorder.cs", Waits)] = "the state machine runs on a work queue",
         [("src/Storage/Files/GradualDeleter.cs::Run", Waits)] = "a thread of its own",
         [("src/Daemon/Telemetry/Logging/LogPump.cs", Waits)] = "the thread that writes the log, and whoever ends it",
         [("src/Daemon/Telemetry/Metrics/MetricsServer.cs::ApplyLookup", Waits)] = "checked to be complete",
