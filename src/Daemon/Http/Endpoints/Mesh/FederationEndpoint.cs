@@ -54,7 +54,7 @@ internal sealed class FederationEndpoint(RpcServices services)
         writer.WriteStartObject();
         writer.WritePropertyName("State"u8);
         Write(writer, found.State);
-        QueryMetaJson.Write(writer, found.Meta, consistencyLevel: "");
+        QueryMetaJson.WriteUnfiltered(writer, found.Meta, consistencyLevel: "");
         writer.WriteEndObject();
     }
 }
