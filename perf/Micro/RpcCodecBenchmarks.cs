@@ -91,7 +91,7 @@ public class RpcCodecBenchmarks
     {
         _output.ResetWrittenCount();
         RpcHeaders.WriteSuccess(_output, RpcSamples.Seq, RpcSamples.Get.EncodedField);
-        KvsMethods.Get.WriteReply(new MsgPackWriter(_output), RpcResult<DirEntry?>.Ok(_entry, RpcSamples.Meta));
+        KvsMethods.Get.WriteReply(new MsgPackWriter(_output), RpcResult<KvRow?>.Ok(_entry, RpcSamples.Meta));
         return _output.WrittenCount;
     }
 

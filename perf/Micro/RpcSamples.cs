@@ -34,9 +34,9 @@ internal static class RpcSamples
     public static byte[] ListResponse(int entries, int valueBytes)
     {
         var output = new ArrayBufferWriter<byte>();
-        IReadOnlyList<DirEntry> list = [.. Enumerable.Range(0, entries).Select(number => Entry(valueBytes, number))];
+        IReadOnlyList<KvRow> list = [.. Enumerable.Range(0, entries).Select(number => Entry(valueBytes, number))];
         RpcHeaders.WriteSuccess(output, Seq, List.EncodedField);
-        KvsMethods.List.WriteReply(new MsgPackWriter(output), RpcResult<IReadOnlyList<DirEntry>>.Ok(list, Meta));
+        KvsMethods.List.WriteReply(new MsgPackWriter(output), RpcResult<IReadOnlyList<KvRow>>.Ok(list, Meta));
         return output.WrittenSpan.ToArray();
     }
 }

@@ -45,14 +45,14 @@ public class StateBenchmarks : IDisposable
     public ulong GetKey()
     {
         _next = (_next + 7919) % _keys.Length;
-        return _store.Current.KvGet(_keys[_next], null)!.ModifyIndex;
+        return _store.Current.KvGet(_keys[_next], null)!.Value.ModifyIndex;
     }
 
     [Benchmark]
     public int ListPrefix()
     {
         int count = 0;
-        foreach (DirEntry entry in _store.Current.KvWalk("app/42/"u8, null)) count += entry.Key.Length;
+        foreach (KvRow entry in _store.Current.KvWalk("app/42/"u8, null)) count += entry.Key.Length;
         return count;
     }
 

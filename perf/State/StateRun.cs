@@ -87,7 +87,7 @@ internal sealed class StateRun(int keys, int valueBytes, int rounds)
         TimeSpan one = Best(ReadRounds * rounds, () =>
         {
             ClusterState state = _store.Current;
-            foreach (byte[] name in names) sum += state.KvGet(name, null)!.ModifyIndex;
+            foreach (byte[] name in names) sum += state.KvGet(name, null)!.Value.ModifyIndex;
         });
         allocated = GC.GetAllocatedBytesForCurrentThread() - allocated;
         Report("one key read", $"{one.TotalNanoseconds / Reads:F0} ns", $"{allocated / Reads / ReadRounds / rounds} bytes allocated");
@@ -97,7 +97,7 @@ internal sealed class StateRun(int keys, int valueBytes, int rounds)
             {
                 ReadOnlySpan<byte> name = names[_random.Next(Reads)].AsSpan(0, PrefixLength);
                 sum += _store.Current.KvPrefixIndex(name);
-                foreach (DirEntry entry in _store.Current.KvWalk(name, null)) sum += entry.Flags;
+                foreach (KvRow entry in _store.Current.KvWalk(name, null)) sum += entry.Flags;
             }
         });
         Report($"prefix of {KeysPerPrefix} keys listed", $"{prefix.TotalMicroseconds / Listings:F0} us", sum > 0 ? "" : "nothing found");
@@ -108,7 +108,7 @@ internal sealed class StateRun(int keys, int valueBytes, int rounds)
     private void ReadDictionary(byte[][] names)
     {
         var all = new Dictionary<byte[], DirEntry>(keys, new KeyComparer());
-        foreach (DirEntry entry in _store.Current.KvWalk(default, null)) all.Add(entry.Key, entry);
+        foreach (KvRow entry in _store.Current.KvWalk(default, null)) all.Add(entry.GetKeyArray(), entry.ToEntry());
         ulong sum = 0;
         TimeSpan one = Best(ReadRounds * rounds, () =>
         {

@@ -69,11 +69,12 @@ public sealed class GoServerTests : AsyncDisposableTest
         byte[] value = new byte[length];
         new Random(length).NextBytes(value);
         Assert.Null((await _services.CallAsync(KvsMethods.Apply, Set("a/b", value))).Error);
-        RpcResult<DirEntry?> read = await _services.CallAsync(KvsMethods.Get, Get("a/b"));
+        RpcResult<KvRow?> read = await _services.CallAsync(KvsMethods.Get, Get("a/b"));
         Assert.Null(read.Error);
         Assert.Equal(new QueryMeta(1, 0L, KnownLeader: true), read.Meta);
-        Assert.Equal((42UL, 1UL), (read.Value!.Flags, read.Value.ModifyIndex));
-        Assert.Equal(value, read.Value.Value ?? []);
+        KvRow row = Assert.NotNull(read.Value);
+        Assert.Equal((42UL, 1UL), (row.Flags, row.ModifyIndex));
+        Assert.Equal(value, row.Value.ToArray());
         Assert.Null((await _services.CallAsync(KvsMethods.Get, Get("none"))).Value);
     }
 
@@ -82,9 +83,9 @@ public sealed class GoServerTests : AsyncDisposableTest
     {
         using GoServer server = await StartAsync();
         Assert.Null((await _services.CallAsync(KvsMethods.Apply, Set("k", [1]))).Error);
-        RpcResult<DirEntry?>[] responses = await Task.WhenAll(Enumerable.Range(0, CallsAtOnce).Select(
+        RpcResult<KvRow?>[] responses = await Task.WhenAll(Enumerable.Range(0, CallsAtOnce).Select(
             _ => _services.CallAsync(KvsMethods.Get, Get("k", TimeSpan.FromMilliseconds(200))).AsTask()));
-        Assert.All(responses, static result => Assert.Equal((null, 1UL), (result.Error, result.Value!.ModifyIndex)));
+        Assert.All(responses, static result => Assert.Equal((null, 1UL), (result.Error, result.Value!.Value.ModifyIndex)));
         Assert.Equal(1, server.Count("connection opened"));
         await Until.True(
             () => server.Count("stream opened") - server.Count("stream closed") <= _settings.IdleStreamsMax, "surplus streams to close");
@@ -97,7 +98,7 @@ public sealed class GoServerTests : AsyncDisposableTest
         using var cancellation = new CancellationTokenSource();
         KeyRequest request = Get("k", s_longWait);
         request.Cancellation = cancellation.Token;
-        Task<RpcResult<DirEntry?>> waiting = _services.CallAsync(KvsMethods.Get, request).AsTask();
+        Task<RpcResult<KvRow?>> waiting = _services.CallAsync(KvsMethods.Get, request).AsTask();
         for (int i = 0; i < 200; i++) Assert.Null((await _services.CallAsync(StatusMethods.Ping, default)).Error);
         await server.Reached("stream opened", 2);
         Assert.False(waiting.IsCompleted);
@@ -136,11 +137,11 @@ public sealed class GoServerTests : AsyncDisposableTest
     public async Task RPCs_to_a_killed_server_fail_and_the_pool_redials()
     {
         using GoServer first = await StartAsync();
-        Task<RpcResponse<RpcResult<DirEntry?>>> waiting =
+        Task<RpcResponse<RpcResult<KvRow?>>> waiting =
             _pool.CallAsync(first.Address, KvsMethods.Get.Call, Get("k", s_longWait)).AsTask();
         await first.Reached("stream opened", 1);
         await first.KillAsync();
-        RpcResponse<RpcResult<DirEntry?>> broken = await waiting.WaitAsync(Until.Deadline);
+        RpcResponse<RpcResult<KvRow?>> broken = await waiting.WaitAsync(Until.Deadline);
         Assert.Equal(RpcOutcome.Broken, broken.Outcome);
         Assert.StartsWith("rpc error making call: ", broken.Error, StringComparison.Ordinal);
         Assert.True(RpcErrors.IsEofLike(broken.Error!), broken.Error);

@@ -33,7 +33,7 @@ namespace Consul.Fast.Daemon.Json;
 [JsonWriters(typeof(ServerCondition), typeof(BenchReport), typeof(DoctorReport), typeof(TopReport), typeof(CheckRunReport))]
 internal static partial class RecordJson
 {
-    public static void Write(Utf8JsonWriter writer, DirEntry entry)
+    public static void Write(Utf8JsonWriter writer, KvRow entry)
     {
         writer.WriteStartObject();
         writer.WriteNumber("LockIndex"u8, entry.LockIndex);

@@ -62,9 +62,9 @@ public sealed class ScratchState
                 errors.Add($"index {GoText.Quote(row.Value.Name)} is {row.Value.Value}, beyond the snapshot's own index {snapshotIndex}");
         }
 
-        foreach (ByteMapEntry<DirEntry> entry in Tables.Kv.All())
+        foreach (KvRow entry in Tables.Kv.WithPrefix([]))
         {
-            string session = entry.Value.Session;
+            string session = entry.Session;
             if (session.Length > 0 && Tables.Sessions.Get(RowKey.FromUuid(session)) is null)
                 errors.Add($"key {GoText.Quote(entry.Key)} is locked by session {session}, which does not exist");
         }

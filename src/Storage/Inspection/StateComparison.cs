@@ -64,8 +64,8 @@ public sealed class StateComparison
         {
             // Tombstones and table indexes only record when something was written.
             if (result._ignoreIndexes && table.Record.Type is CommandType.Index or CommandType.Tombstone) return;
-            ByteMapRange<T> left = table.Rows(first).All();
-            ByteMapRange<T> right = table.Rows(second).All();
+            using IEnumerator<ByteMapEntry<T>> left = table.Rows(first).Enumerate().GetEnumerator();
+            using IEnumerator<ByteMapEntry<T>> right = table.Rows(second).Enumerate().GetEnumerator();
             bool hasLeft = left.MoveNext(), hasRight = right.MoveNext();
             while (hasLeft || hasRight)
             {

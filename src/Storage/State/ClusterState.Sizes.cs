@@ -26,7 +26,10 @@ public sealed partial class ClusterState
 
     /// <summary>Returns whether few keys have the prefix. Also checks tombstones, because a list's index is computed from them.</summary>
     public bool HasFewKeys(ReadOnlySpan<byte> prefix) =>
-        HasAtMost(Tables.Kv, prefix, FewRowsMax) && HasAtMost(Tables.Tombstones, prefix, FewRowsMax);
+        HasAtMostKeys(prefix, FewRowsMax) && HasAtMost(Tables.Tombstones, prefix, FewRowsMax);
+
+    private bool HasAtMostKeys(ReadOnlySpan<byte> prefix, int most) =>
+        Tables.Kv.Count <= most || Tables.Kv.WithPrefix(prefix).CountRest(most + 1) <= most;
 
     private static bool HasAtMost<T>(ByteMap<T> table, ReadOnlySpan<byte> prefix, int most)
     {

@@ -16,7 +16,7 @@ internal sealed partial class StateEdit(StateTables tables)
     /// <summary>The capacity that a list of changes retains after a large batch.</summary>
     private const int RetainedChanges = 4096;
 
-    public ByteMapEdit<DirEntry> Kv { get; } = new(tables.Kv);
+    public KvTableEdit Kv { get; } = new(tables.Kv);
 
     public ByteMapEdit<byte[]> KvBySession { get; } = new(tables.KvBySession);
 

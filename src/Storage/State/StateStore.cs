@@ -27,7 +27,6 @@ public sealed class StateStore(
     private readonly ILogger _logger = logger ?? NullLogger.Instance;
     private readonly ApplyTimings _timings = new(metrics ?? NoMetrics.Instance);
     private readonly ChunkAssembler _chunks = new();
-    private readonly KvLookahead _lookahead = new();
     private readonly LockDelayTable _lockDelays = new(time);
     private readonly StateEdit _edit = new(StateTables.Empty);
 
@@ -62,11 +61,7 @@ public sealed class StateStore(
     {
         try
         {
-            for (int done = 0; done < entries.Length;)
-            {
-                foreach (LogEntry entry in _lookahead.Next(_edit.Kv, entries[done..]))
-                    results[done++] = entry.Index <= ReplayEnd ? Replay(entry) : Apply(entry);
-            }
+            for (int i = 0; i < entries.Length; i++) results[i] = entries[i].Index <= ReplayEnd ? Replay(entries[i]) : Apply(entries[i]);
         }
         catch
         {
@@ -212,7 +207,8 @@ public sealed class StateStore(
     {
         // Record lock-delays before readers can see that the keys are unlocked.
         foreach ((byte[] key, TimeSpan delay) in _edit.LockDelays) _lockDelays.Add(key, delay);
-        _current.Logs.Kv.Append(firstIndex, _edit.KvChanges, static change => new KvLogEntry(change.Index, change.Key, change.After));
+        _current.Logs.Kv.Append(
+            firstIndex, _edit.KvChanges, static change => new KvLogEntry(change.Index, change.GetKeyArray(), change.After));
         if (_edit.KvPurgeIndex > 0) _current.Logs.Kv.EvictThrough(_edit.KvPurgeIndex);
         _current.Logs.Catalog.Append(firstIndex, _edit.CatalogChanges, static change => change);
         StateTables tables = _edit.Freeze();

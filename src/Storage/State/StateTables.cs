@@ -23,7 +23,7 @@ namespace Consul.Fast.Storage.State;
 /// <param name="Generic">All other, rarely written tables.</param>
 /// <param name="Autopilot">The autopilot configuration, or null if there is none.</param>
 internal sealed record StateTables(
-    ByteMap<DirEntry> Kv,
+    KvTable Kv,
     [property: Derived] ByteMap<byte[]> KvBySession,
     ByteMap<ulong> Tombstones,
     ByteMap<Node> Nodes,
@@ -43,7 +43,7 @@ internal sealed record StateTables(
     AutopilotConfiguration? Autopilot)
 {
     public static readonly StateTables Empty = new(
-        ByteMap<DirEntry>.Empty,
+        KvTable.Empty,
         ByteMap<byte[]>.Empty,
         ByteMap<ulong>.Empty,
         ByteMap<Node>.Empty,

@@ -125,5 +125,8 @@ internal readonly struct ByteMapEntry<TValue>(ArraySegment<byte> key, TValue val
 {
     public ReadOnlySpan<byte> Key => key;
 
+    /// <summary>The key, in a form that outlives this struct.</summary>
+    public ArraySegment<byte> KeySegment => key;
+
     public TValue Value => value;
 }

@@ -81,12 +81,6 @@ internal sealed class NodeKeys(long owner)
         return low;
     }
 
-    /// <summary>Returns the position of the key that <see cref="Search"/> will most likely read, without reading any key.</summary>
-    public int Near(ReadOnlySpan<byte> key) => Math.Min(CountBelow(GetHead(key, _shared)), Count - 1);
-
-    /// <inheritdoc cref="PackedKeys.Prefetch"/>
-    public void Prefetch() => _keys.Prefetch();
-
     /// <summary>Returns the end of the run of keys that begins at <paramref name="position"/> and has <paramref name="prefix"/>.</summary>
     public int GetEnd(ReadOnlySpan<byte> prefix, int position)
     {

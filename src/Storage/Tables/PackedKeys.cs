@@ -60,9 +60,6 @@ internal struct PackedKeys()
         MoveEnds(position, start - end);
     }
 
-    /// <summary>Loads the start of the packed keys into the CPU cache.</summary>
-    public readonly void Prefetch() => ProcessorCache.Prefetch(_bytes, lines: 4);
-
     private readonly int GetStart(int position) => position == 0 ? 0 : _ends[position - 1];
 
     private void MoveEnds(int position, int distance)

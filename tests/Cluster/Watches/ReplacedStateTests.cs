@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text;
 using Consul.Fast.Cluster.Tests.Peering;
+using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Cluster.Tests;
 
@@ -19,7 +20,7 @@ public sealed class ReplacedStateTests
         ClusterAgent replica = await cluster.StartClientAsync([west.Agent], [.. PeeredServer.CreateFlags("west"), limits, "-server", "-read-replica"]);
         ClusterAgent client = await cluster.StartClientAsync([west.Agent], [.. PeeredServer.CreateFlags("west"), limits]);
         ClusterAgent[] servers = [west.Agent, replica, east.Agent];
-        await WriteAsync("marker", [1]);
+        await WriteAsync("marker", new byte[10_000]);
         // The leader routines start again, in a state that has the key.
         foreach (ClusterAgent server in servers) await server.StopAsync();
         foreach (ClusterAgent server in servers) await server.StartAsync();
@@ -66,8 +67,13 @@ public sealed class ReplacedStateTests
     });
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static WeakReference FindMarker(ClusterAgent server) =>
-        new(server.Server.Store.Current.KvGet("marker"u8, watches: null) ?? throw new InvalidOperationException($"{server} lacks the key"));
+    private static WeakReference FindMarker(ClusterAgent server)
+    {
+        KvRow row = Assert.NotNull(server.Server.Store.Current.KvGet("marker"u8, watches: null));
+        // The marker must be too large to be packed, so that the state references this object.
+        Assert.Same(row.ToEntry(), row.ToEntry());
+        return new WeakReference(row.ToEntry());
+    }
 
     private static async Task<string> AddIndexAsync(ClusterAgent agent, string target)
     {

@@ -174,12 +174,12 @@ public sealed class GuardTests(ITestOutputHelper output)
         string secret = await agent.SecretAsync(Grant.Rules("key=k:read key=a*:write key=k/*:deny"));
         byte[] key = Encoding.UTF8.GetBytes("k");
         var request = new KeyRequest { Key = key, Token = secret };
-        Func<KeyRequest, ValueTask<RpcResult<DirEntry?>>> read = agent.Server.Local.Bind(KvsMethods.Get);
+        Func<KeyRequest, ValueTask<RpcResult<KvRow?>>> read = agent.Server.Local.Bind(KvsMethods.Get);
         Allocations.AssertNone(() =>
         {
             for (int i = 0; i < 100; i++)
             {
-                ValueTask<RpcResult<DirEntry?>> running = read(request);
+                ValueTask<RpcResult<KvRow?>> running = read(request);
                 Assert.True(running.IsCompletedSuccessfully);
                 Assert.NotNull(running.Result.Value);
             }
@@ -187,7 +187,7 @@ public sealed class GuardTests(ITestOutputHelper output)
         double each = Measure(200_000, () => Take(read(request)));
         await using TestServer open = await TestServer.StartAsync();
         await open.PutAsync("/v1/kv/k", "v");
-        Func<KeyRequest, ValueTask<RpcResult<DirEntry?>>> readOpen = open.Local.Bind(KvsMethods.Get);
+        Func<KeyRequest, ValueTask<RpcResult<KvRow?>>> readOpen = open.Local.Bind(KvsMethods.Get);
         double without = Measure(200_000, () => Take(readOpen(request)));
         output.WriteLine($"key read: {each:f3} us with a token, {without:f3} us without");
         Assert.True(each - without < 10, $"a key read takes {each} us with a token, {without} without");
@@ -204,7 +204,7 @@ public sealed class GuardTests(ITestOutputHelper output)
         Assert.True(each < 1_000, $"filtering takes {each} us");
     }
 
-    private static void Take(ValueTask<RpcResult<DirEntry?>> running) => Assert.True(running.IsCompletedSuccessfully);
+    private static void Take(ValueTask<RpcResult<KvRow?>> running) => Assert.True(running.IsCompletedSuccessfully);
 
     /// <summary>
     /// Returns the microseconds per run in the fastest of many rounds. Rounds are short, so that one runs undisturbed even on a busy

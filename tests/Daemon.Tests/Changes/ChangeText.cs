@@ -17,7 +17,7 @@ internal static class ChangeText
         Token = token,
     };
 
-    public static string Format(DirEntry entry) => $"{Encoding.UTF8.GetString(entry.Key)}={Encoding.UTF8.GetString(entry.Value ?? [])}";
+    public static string Format(KvRow entry) => $"{Encoding.UTF8.GetString(entry.Key)}={Encoding.UTF8.GetString(entry.Value)}";
 
     public static string Format(KvCommit commit) =>
         string.Join(' ', commit.Changes.Select(static change => change.Entry is null ? Encoding.UTF8.GetString(change.Key) : Format(change.Entry)));

@@ -71,9 +71,9 @@ internal sealed class KvListClient : IDisposable
         return reply;
     }
 
-    private async ValueTask<RpcResult<IReadOnlyList<DirEntry>>> SendListAsync(KeyRequest request)
+    private async ValueTask<RpcResult<IReadOnlyList<KvRow>>> SendListAsync(KeyRequest request)
     {
-        RpcResult<IReadOnlyList<DirEntry>> reply = await SendAsync(KvsMethods.List, request);
+        RpcResult<IReadOnlyList<KvRow>> reply = await SendAsync(KvsMethods.List, request);
         Replies.Enqueue("list");
         return reply;
     }

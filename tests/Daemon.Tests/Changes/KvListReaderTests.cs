@@ -2,7 +2,7 @@ using System.Text;
 using Consul.Fast.Daemon.Cache.Changes;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Tests.Server;
-using ListResult = Consul.Fast.Net.Rpc.RpcResult<System.Collections.Generic.IReadOnlyList<Consul.Fast.Storage.Records.DirEntry>>;
+using ListResult = Consul.Fast.Net.Rpc.RpcResult<System.Collections.Generic.IReadOnlyList<Consul.Fast.Storage.Records.KvRow>>;
 
 namespace Consul.Fast.Daemon.Tests.Changes;
 

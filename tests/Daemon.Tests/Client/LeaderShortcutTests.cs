@@ -110,7 +110,7 @@ public sealed class LeaderShortcutTests : AsyncDisposableTest
     public async Task Rpc_that_the_former_leader_rejects_is_retried_on_the_preferred_server()
     {
         await ReachAsync("leader");
-        Leader.Reply = static () => new(RpcResult<DirEntry?>.Fail(RpcErrors.NoLeader));
+        Leader.Reply = static () => new(RpcResult<KvRow?>.Fail(RpcErrors.NoLeader));
         Assert.Equal("preferred", await ReadAsync(new KeyRequest { IsUrgent = true }));
         Assert.Null(_servers.Leader);
     }
@@ -119,7 +119,7 @@ public sealed class LeaderShortcutTests : AsyncDisposableTest
     public async Task Denial_is_returned_and_keeps_the_shortcut()
     {
         await ReachAsync("leader");
-        Leader.Reply = static () => new(RpcResult<DirEntry?>.Fail(RpcErrors.PermissionDenied));
+        Leader.Reply = static () => new(RpcResult<KvRow?>.Fail(RpcErrors.PermissionDenied));
         Assert.EndsWith(RpcErrors.PermissionDenied, await ReadAsync(), StringComparison.Ordinal);
         Assert.Equal(Leader.Address, _servers.Leader);
     }
@@ -128,11 +128,11 @@ public sealed class LeaderShortcutTests : AsyncDisposableTest
     public async Task Read_without_a_reply_from_the_leader_is_hedged_and_ends_the_shortcut()
     {
         await ReachAsync("leader");
-        var never = new TaskCompletionSource<RpcResult<DirEntry?>>();
+        var never = new TaskCompletionSource<RpcResult<KvRow?>>();
         Leader.Reply = () => new(never.Task);
         Task<string> read = ReadAsync();
         await _time.AdvanceUntil(ReadHedger.Delay, () => read.IsCompleted);
-        never.SetResult(RpcResult<DirEntry?>.Ok(null));
+        never.SetResult(RpcResult<KvRow?>.Ok(null));
         Assert.True(await read is "preferred" or "other");
         Assert.Null(_servers.Leader);
     }
@@ -152,8 +152,8 @@ public sealed class LeaderShortcutTests : AsyncDisposableTest
 
     private async Task<string> ReadAsync(KeyRequest? request = null)
     {
-        RpcResult<DirEntry?> result = await _caller.CallAsync(KvsMethods.Get, request ?? new KeyRequest());
-        return result.Error ?? result.Value!.Session;
+        RpcResult<KvRow?> result = await _caller.CallAsync(KvsMethods.Get, request ?? new KeyRequest());
+        return result.Error ?? result.Value!.Value.Session;
     }
 
     private sealed class NamedServer : IProtocolHandlers, IAsyncDisposable
@@ -164,7 +164,7 @@ public sealed class LeaderShortcutTests : AsyncDisposableTest
 
         public NamedServer(string node, Func<string> leader)
         {
-            Reply = () => new(RpcResult<DirEntry?>.Ok(new DirEntry { Key = [1], Session = node }));
+            Reply = () => new(RpcResult<KvRow?>.Ok(new DirEntry { Key = [1], Session = node }));
             RpcRegistry registry = new MethodTable()
                 .Serve(StatusMethods.Leader, _ => new(RpcResult<string>.Ok(leader())))
                 .Serve(StatusMethods.Ping, _ => new(FailsPings ? RpcResult<bool>.Fail("unavailable") : RpcResult<bool>.Ok(true)))
@@ -179,7 +179,7 @@ public sealed class LeaderShortcutTests : AsyncDisposableTest
 
         public RpcServerAddress Address { get; }
 
-        public Func<ValueTask<RpcResult<DirEntry?>>> Reply { get; set; }
+        public Func<ValueTask<RpcResult<KvRow?>>> Reply { get; set; }
 
         public bool FailsPings { get; set; }
 

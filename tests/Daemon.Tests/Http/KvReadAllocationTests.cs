@@ -21,7 +21,7 @@ public sealed class KvReadAllocationTests
 {
     private const int Requests = 10_000;
 
-    private static readonly Action<Utf8JsonWriter, IReadOnlyList<DirEntry>> s_writeOrdinary = JsonLists.Writer<DirEntry>(RecordJson.Write);
+    private static readonly Action<Utf8JsonWriter, IReadOnlyList<KvRow>> s_writeOrdinary = JsonLists.Writer<KvRow>(RecordJson.Write);
 
     [Theory]
     [InlineData("/v1/kv/service/leader", 512)]
@@ -62,7 +62,7 @@ public sealed class KvReadAllocationTests
     public void Entry_written_directly_equals_the_ordinary_form()
     {
         var random = new Random(4);
-        List<DirEntry> entries = [];
+        List<KvRow> entries = [];
         for (int length = 0; length < 70; length++)
         {
             var value = new byte[length];
@@ -101,7 +101,7 @@ public sealed class KvReadAllocationTests
     public void Key_that_needs_escaping_is_not_written_directly(string key) =>
         Assert.False(KvEntryJson.IsDirect(new DirEntry { Key = Encoding.UTF8.GetBytes(key) }));
 
-    private static string Encode(IReadOnlyList<DirEntry> entries, Action<Utf8JsonWriter, IReadOnlyList<DirEntry>> write)
+    private static string Encode(IReadOnlyList<KvRow> entries, Action<Utf8JsonWriter, IReadOnlyList<KvRow>> write)
     {
         using var stream = new MemoryStream();
         using (var writer = new Utf8JsonWriter(stream, JsonLayout.Compact)) write(writer, entries);
@@ -120,6 +120,6 @@ public sealed class KvReadAllocationTests
         }
     }
 
-    private static ValueTask<RpcResult<DirEntry?>> Find(DirEntry entry, KeyRequest request) =>
-        new(RpcResult<DirEntry?>.Ok(request.Key.Span.SequenceEqual(entry.Key) ? entry : null, new QueryMeta(entry.ModifyIndex, TimeSpan.Zero, true)));
+    private static ValueTask<RpcResult<KvRow?>> Find(DirEntry entry, KeyRequest request) =>
+        new(RpcResult<KvRow?>.Ok(request.Key.Span.SequenceEqual(entry.Key) ? entry : default(KvRow?), new QueryMeta(entry.ModifyIndex, TimeSpan.Zero, true)));
 }

@@ -15,10 +15,10 @@ public sealed class ReplyCodecTests
     {
         RecordedCall call = RecordedCall.All.Single(static c => c.File == "stale-read.hex");
         var reader = new MsgPackReader(call.Response);
-        RpcResult<DirEntry?> reply = KvsMethods.Get.ReadReply(ref reader);
+        RpcResult<KvRow?> reply = KvsMethods.Get.ReadReply(ref reader);
         Assert.Equal(new QueryMeta(10, 43172695, KnownLeader: true), reply.Meta);
-        Assert.Equal("fwd"u8.ToArray(), reply.Value!.Key);
-        Assert.Equal("x"u8.ToArray(), reply.Value.Value);
+        Assert.Equal("fwd"u8.ToArray(), reply.Value?.ToEntry().Key);
+        Assert.Equal("x"u8.ToArray(), reply.Value?.ToEntry().Value);
     }
 
     [Fact]
@@ -68,7 +68,7 @@ public sealed class ReplyCodecTests
     public void Found_entry_is_written_without_allocation()
     {
         var output = new ArrayBufferWriter<byte>(4096);
-        var reply = RpcResult<DirEntry?>.Ok(new DirEntry { Key = "k"u8.ToArray(), Value = new byte[100] }, new QueryMeta(9, TimeSpan.Zero, true));
+        var reply = RpcResult<KvRow?>.Ok(new DirEntry { Key = "k"u8.ToArray(), Value = new byte[100] }, new QueryMeta(9, TimeSpan.Zero, true));
         Write(1000);
         Allocations.AssertNone(() => Write(1000));
 

@@ -58,7 +58,7 @@ public sealed class RpcAllocationTests
         var request = new KeyRequest { Key = Key.Key, AllowStale = stale };
         Assert.Equal(0, Least(() =>
         {
-            ValueTask<RpcResult<DirEntry?>> read = state.Services.CallAsync(KvsMethods.Get, request);
+            ValueTask<RpcResult<KvRow?>> read = state.Services.CallAsync(KvsMethods.Get, request);
             if (!read.IsCompletedSuccessfully || read.Result.Value is null) Assert.Fail("The read went elsewhere.");
         }));
     }
@@ -69,7 +69,7 @@ public sealed class RpcAllocationTests
 
     [Fact]
     public Task Read_of_a_missing_key_allocates_nothing_on_the_caller() =>
-        CallAsync(KvsMethods.Get, Key, RpcResult<DirEntry?>.Ok(null), Assert.Null, retainedBytes: 0);
+        CallAsync(KvsMethods.Get, Key, RpcResult<KvRow?>.Ok(null), Assert.Null, retainedBytes: 0);
 
     [Fact]
     public Task Read_of_a_key_allocates_only_the_entry_on_the_caller()
@@ -83,7 +83,7 @@ public sealed class RpcAllocationTests
             var reader = new MsgPackReader(bytes);
             DirEntryCodec.Read(ref reader);
         });
-        return CallAsync(KvsMethods.Get, Key, RpcResult<DirEntry?>.Ok(entry), static reply => Assert.Equal(100, reply!.Value!.Length), cached);
+        return CallAsync(KvsMethods.Get, Key, RpcResult<KvRow?>.Ok(entry), static reply => Assert.Equal(100, reply?.Value.Length), cached);
     }
 
     private static void Follow(TestServer server)

@@ -58,7 +58,7 @@ public sealed class UnchangedWriteTests : IAsyncLifetime
     {
         _server.Raft.WhileVerifying = () => Assert.True(_server.Raft.ProposeAsync(Encode(Write("2"))).AsTask().IsCompletedSuccessfully);
         Assert.Equal(new ProposalResult(0, null, null), await _commands.ProposeAsync(Write("1")));
-        Assert.Equal("2"u8, _server.Store.Current.KvGet("k"u8, null)!.Value!);
+        Assert.Equal("2"u8, _server.Store.Current.KvGet("k"u8, null)!.Value.Value);
     }
 
     private static KvsRequest Write(string value, string key = "k") =>

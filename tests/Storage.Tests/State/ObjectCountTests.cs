@@ -16,23 +16,23 @@ public sealed class ObjectCountTests : IDisposable
     public void Dispose() => _fixture.Dispose();
 
     [Fact]
-    public void Key_is_three_objects_and_a_share_of_the_tree()
+    public void Key_is_only_a_share_of_a_leaf()
     {
         foreach (string value in (string[])["written", "rewritten"])
         {
             for (int i = 0; i < Rows; i++) _fixture.Kv(KvsOp.Set, $"app/{i * Stride % Rows:D4}", value);
         }
 
-        AssertObjectsPerRow(3.4);
+        AssertObjectsPerRow(0.1);
     }
 
     /// <summary>An older array would be far from the new entry, and cost the GC another cache miss.</summary>
     [Fact]
-    public void Rewritten_entry_references_no_array_of_its_predecessor()
+    public void Rewritten_large_entry_references_no_array_of_its_predecessor()
     {
-        _fixture.Kv(KvsOp.Set, "app/key", "written");
+        _fixture.Kv(KvsOp.Set, "app/key", new string('a', PackedRow.ContentMax));
         DirEntry first = _fixture.Get("app/key")!;
-        _fixture.Kv(KvsOp.Set, "app/key", "rewritten");
+        _fixture.Kv(KvsOp.Set, "app/key", new string('b', PackedRow.ContentMax));
         Assert.NotSame(first.Key, _fixture.Get("app/key")!.Key);
     }
 

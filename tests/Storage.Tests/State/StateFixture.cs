@@ -62,7 +62,7 @@ internal sealed class StateFixture : IDisposable
             Session = new Session { Id = id, Node = node, Behavior = behavior, NodeChecks = checks, LockDelayNs = 15_000_000_000 },
         });
 
-    public DirEntry? Get(string key) => State.KvGet(Encoding.UTF8.GetBytes(key), null);
+    public DirEntry? Get(string key) => State.KvGet(Encoding.UTF8.GetBytes(key), null)?.ToEntry();
 
     public object? ApplyRaw(byte[] data, byte[]? extensions = null, ulong term = 1)
     {

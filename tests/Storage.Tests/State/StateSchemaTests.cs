@@ -42,7 +42,8 @@ public sealed class StateSchemaTests
         StateTables tables = StateTables.Empty with { };
         PropertyInfo[] properties =
             [.. typeof(StateTables).GetProperties().ExceptBy([nameof(StateTables.Generic), nameof(StateTables.Autopilot)], static property => property.Name)];
-        foreach (PropertyInfo property in properties) property.SetValue(tables, Activator.CreateInstance(property.PropertyType, null, 0));
+        foreach (PropertyInfo property in properties.Where(static property => property.PropertyType != typeof(KvTable)))
+            property.SetValue(tables, Activator.CreateInstance(property.PropertyType, null, 0));
         SavedTables saved = SavedTables.Collect(tables);
 
         Assert.Empty(

@@ -3,6 +3,7 @@ using Consul.Fast.Consensus;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
+using Consul.Fast.Storage.Tables;
 using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Storage.Tests.State;
@@ -123,7 +124,7 @@ public sealed class StateStoreTests : IDisposable
         Assert.Equal(new ApplyError("error unmarshaling chunk info"), _fixture.ApplyRaw([2], extensions));
 
     [Fact]
-    public void A_write_allocates_only_its_row_and_amortized_tree_nodes()
+    public void A_write_allocates_only_its_row_its_leaf_and_amortized_tree_nodes()
     {
         const int Keys = 20_000, Batch = 256, ValueSize = 100;
         string value = new('v', ValueSize);
@@ -134,7 +135,7 @@ public sealed class StateStoreTests : IDisposable
         _fixture.Store.Apply(entries.AsSpan(0, Batch), results);
         long before = GC.GetAllocatedBytesForCurrentThread();
         _fixture.Store.Apply(entries.AsSpan(Batch), results);
-        Assert.InRange((GC.GetAllocatedBytesForCurrentThread() - before) / Batch, ValueSize, 896);
+        Assert.InRange((GC.GetAllocatedBytesForCurrentThread() - before) / Batch, ValueSize, KvLeaf.BytesMax);
     }
 
     [Theory]

@@ -25,7 +25,7 @@ internal sealed class ExecutionKeys(RpcServices services, string datacenter, str
     public const string Output = "out";
 
     /// <summary>Reads the job spec. The value is null if there is none.</summary>
-    public async Task<RpcResult<DirEntry?>> ReadJobAsync(bool stale, CancellationToken stop)
+    public async Task<RpcResult<KvRow?>> ReadJobAsync(bool stale, CancellationToken stop)
     {
         var request = new KeyRequest
         {

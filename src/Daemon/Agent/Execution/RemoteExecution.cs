@@ -91,7 +91,7 @@ internal sealed class RemoteExecution(
     private async Task<ExecutionJob?> ReadJobAsync(ExecutionKeys own)
     {
         // Try a stale read first, so that thousands of agents do not all query the leader. A follower may not have the job yet.
-        RpcResult<DirEntry?> read = await own.ReadJobAsync(stale: true, _stop.Token).ConfigureAwait(false);
+        RpcResult<KvRow?> read = await own.ReadJobAsync(stale: true, _stop.Token).ConfigureAwait(false);
         if (read is { Error: null, Value: null })
         {
             ExecutionLog.QueryingLeader(logger);
@@ -110,7 +110,7 @@ internal sealed class RemoteExecution(
             return null;
         }
 
-        ExecutionJob? job = ExecutionJob.Decode(entry.Value, out string error);
+        ExecutionJob? job = ExecutionJob.Decode(entry.ToEntry().Value, out string error);
         if (job is null) ExecutionLog.UndecodableJob(logger, error);
         return job;
     }

@@ -24,7 +24,7 @@ internal sealed class KvListReader(RpcServices services, KvListings listings, Ti
     private static readonly TimeSpan s_noWait = TimeSpan.FromTicks(1);
 
     /// <summary>Returns what <c>KVS.List</c> would. Deducts the time that it has waited from the request's wait time.</summary>
-    public async ValueTask<RpcResult<IReadOnlyList<DirEntry>>> ReadAsync(KeyRequest request)
+    public async ValueTask<RpcResult<IReadOnlyList<KvRow>>> ReadAsync(KeyRequest request)
     {
         if (listings.Open(request) is not { } listing) return await services.CallAsync(KvsMethods.List, request);
         try
@@ -32,11 +32,11 @@ internal sealed class KvListReader(RpcServices services, KvListings listings, Ti
             if (await FollowAsync(listing, request) is { } found)
             {
                 return found.Error is { } error
-                    ? RpcResult<IReadOnlyList<DirEntry>>.Fail(error)
-                    : RpcResult<IReadOnlyList<DirEntry>>.Ok(found.Value.Entries, found.Meta);
+                    ? RpcResult<IReadOnlyList<KvRow>>.Fail(error)
+                    : RpcResult<IReadOnlyList<KvRow>>.Ok(found.Value.Entries, found.Meta);
             }
 
-            RpcResult<IReadOnlyList<DirEntry>> result = await services.CallAsync(KvsMethods.List, request);
+            RpcResult<IReadOnlyList<KvRow>> result = await services.CallAsync(KvsMethods.List, request);
             if (result.Error is null) listings.Reconsider(listing, result.Value);
             return result;
         }

@@ -12,7 +12,7 @@ internal sealed record KvListingRows
     public static readonly KvListingRows None = new();
 
     /// <summary>In key order. The list keeps its identity until an entry changes.</summary>
-    public List<DirEntry> Entries { get; private init; } = [];
+    public List<KvRow> Entries { get; private init; } = [];
 
     /// <summary>The approximate memory of the entries.</summary>
     public long Bytes { get; private init; }
@@ -34,13 +34,13 @@ internal sealed record KvListingRows
         return changed with { ListIndex = reply.ListIndex, Position = reply.Index, View = reply.View };
     }
 
-    private static KvListingRows Create(IReadOnlyList<DirEntry> entries) =>
+    private static KvListingRows Create(IReadOnlyList<KvRow> entries) =>
         new() { Entries = [.. entries], Bytes = KvLogEntry.GetSize(entries), Digest = KvListDigest.Compute(entries) };
 
     private KvListingRows Merge(IReadOnlyList<KvEvent> changes)
     {
-        List<DirEntry> merged = new(Entries.Count + changes.Count), added = [], removed = [];
-        ReadOnlySpan<DirEntry> rest = CollectionsMarshal.AsSpan(Entries);
+        List<KvRow> merged = new(Entries.Count + changes.Count), added = [], removed = [];
+        ReadOnlySpan<KvRow> rest = CollectionsMarshal.AsSpan(Entries);
         foreach (KvEvent change in changes)
         {
             int found = rest.BinarySearch(new KeySearch(change.Key));
@@ -61,8 +61,8 @@ internal sealed record KvListingRows
         };
     }
 
-    private readonly struct KeySearch(byte[] key) : IComparable<DirEntry>
+    private readonly struct KeySearch(byte[] key) : IComparable<KvRow>
     {
-        public int CompareTo(DirEntry? other) => key.AsSpan().SequenceCompareTo(other!.Key);
+        public int CompareTo(KvRow other) => key.AsSpan().SequenceCompareTo(other.Key);
     }
 }

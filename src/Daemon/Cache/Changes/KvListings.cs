@@ -83,7 +83,7 @@ internal sealed class KvListings : SharedQueries<KvFeedKey, KvListing>, IDisposa
     }
 
     /// <summary>Returns a listing without rows to the change feed, if the result that <c>KVS.List</c> returned for it would fit.</summary>
-    public void Reconsider(KvListing listing, IReadOnlyList<DirEntry> entries)
+    public void Reconsider(KvListing listing, IReadOnlyList<KvRow> entries)
     {
         if (listing.Rows is not null) return;
         long bytes = KvLogEntry.GetSize(entries);

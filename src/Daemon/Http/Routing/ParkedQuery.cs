@@ -37,7 +37,10 @@ internal sealed class ParkedQuery<TRequest, TReply>(
         if (other is not ParkedQuery<TRequest, TReply> { _pending.IsCompletedSuccessfully: true } completed) return false;
         if (!_pending.IsCompletedSuccessfully) return false;
         (RpcResult<TReply> left, RpcResult<TReply> right) = (_pending.Result, completed._pending.Result);
-        return ReferenceEquals(left.Value, right.Value) && left.Meta == right.Meta && left.Error == right.Error;
+        // A value type has no identity.
+        bool isSame = typeof(TReply).IsValueType
+            ? EqualityComparer<TReply>.Default.Equals(left.Value, right.Value) : ReferenceEquals(left.Value, right.Value);
+        return isSame && left.Meta == right.Meta && left.Error == right.Error;
     }
 
     public override ValueTask RespondAsync(HttpExchange exchange) => read.RespondAsync(exchange, request, _pending);

@@ -19,7 +19,7 @@ internal static class ReadFetchers
         where TRequest : QueryRequest => request => cache.ReadAsync(type, request);
 
     /// <summary>Reads a KV prefix: a blocking query from the change feed, and any other by RPC.</summary>
-    public static ReadFetcher<KeyRequest, IReadOnlyList<DirEntry>> Fetch(this RpcServices services, KvListReader lists) => request =>
+    public static ReadFetcher<KeyRequest, IReadOnlyList<KvRow>> Fetch(this RpcServices services, KvListReader lists) => request =>
         request.MinQueryIndex == 0 ? services.ReadAsync(KvsMethods.List, request)
         : request.LimitsStaleness() ? ReadFreshEnoughAsync(services, KvsMethods.List, request, lists.ReadAsync(request))
         : lists.ReadAsync(request);

@@ -36,7 +36,7 @@ internal readonly struct ReadResponse(HttpExchange exchange, QueryMeta meta)
     }
 
     /// <summary>Sets the query metadata headers.</summary>
-    public ReadResponse WithMeta() => WithMeta(Math.Max(meta.Index, 1).ToString(CultureInfo.InvariantCulture));
+    public ReadResponse WithMeta() => WithMeta(IndexText.Format(Math.Max(meta.Index, 1)));
 
     /// <summary>Sets the query metadata headers, with a preformatted index.</summary>
     /// <param name="backend">The value of <c>X-Consul-Query-Backend</c>.</param>

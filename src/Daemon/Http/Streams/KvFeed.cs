@@ -41,7 +41,7 @@ internal sealed class KvFeed(FeedSource source, byte[] key, bool recurse) : IEve
         writer.WriteStartObject();
         writer.WriteNumber("Index"u8, set.Index);
         writer.WriteStartArray("Entries"u8);
-        foreach (DirEntry entry in set.Entries) RecordJson.Write(writer, entry);
+        foreach (KvRow entry in set.Entries) RecordJson.Write(writer, entry);
         writer.WriteEndArray();
         writer.WriteEndObject();
     }

@@ -99,7 +99,8 @@ internal static class ReplyForm
         return new ReplyForm<T>(form.Write, form.Read);
     }
 
-    private static T? ReadFirst<T>(ref MsgPackReader reader, MsgPackCollections.ItemReader<T> read)
+    /// <summary>Reads the first element of a list, or null if it is empty or nil.</summary>
+    public static T? ReadFirst<T>(ref MsgPackReader reader, MsgPackCollections.ItemReader<T> read)
         where T : class
     {
         T? row = null;

@@ -11,7 +11,7 @@ namespace Consul.Fast.Daemon.Rpc.Methods;
 /// The server handler for KVS.Get, the most frequent RPC. Request objects are pooled and the key points into the request body, so a
 /// non-blocking read does not allocate.
 /// </summary>
-internal sealed class KeyReadMethod(string name, Func<KeyRequest, ValueTask<RpcResult<DirEntry?>>> handle)
+internal sealed class KeyReadMethod(string name, Func<KeyRequest, ValueTask<RpcResult<KvRow?>>> handle)
     : RpcMethod(name, RpcScheduling.Inline)
 {
     /// <summary>The size of the request pool, which covers the concurrency of a busy server.</summary>
@@ -36,21 +36,21 @@ internal sealed class KeyReadMethod(string name, Func<KeyRequest, ValueTask<RpcR
             call.ReleaseBody();
         }
 
-        ValueTask<RpcResult<DirEntry?>> running = handle(request);
+        ValueTask<RpcResult<KvRow?>> running = handle(request);
         if (!running.IsCompletedSuccessfully || !call.HasReplyCapacity) return SendReplyLaterAsync(call, request, running);
         SendReply(call, request, running.Result);
         return default;
     }
 
     [AsyncMethodBuilder(typeof(PooledTaskBuilder))]
-    private async ValueTask SendReplyLaterAsync(RpcCall call, KeyRequest request, ValueTask<RpcResult<DirEntry?>> running)
+    private async ValueTask SendReplyLaterAsync(RpcCall call, KeyRequest request, ValueTask<RpcResult<KvRow?>> running)
     {
-        RpcResult<DirEntry?> result = await running;
+        RpcResult<KvRow?> result = await running;
         if (!call.HasReplyCapacity) await call.WhenReplyCapacityAsync();
         SendReply(call, request, result);
     }
 
-    private void SendReply(RpcCall call, KeyRequest request, in RpcResult<DirEntry?> result)
+    private void SendReply(RpcCall call, KeyRequest request, in RpcResult<KvRow?> result)
     {
         if (call.IsAbandoned) call.Abandon();
         else if (result.Error is { } error) call.Fail(error);

@@ -33,7 +33,7 @@ public sealed record KvChangeSet : IChangeSet
     public bool Behind { get; init; }
 
     /// <summary>In a resync, the full contents in key order.</summary>
-    public IReadOnlyList<DirEntry> Entries { get; init; } = [];
+    public IReadOnlyList<KvRow> Entries { get; init; } = [];
 
     /// <summary>The changes in commit order; empty in a resync.</summary>
     public IReadOnlyList<KvCommit> Commits { get; init; } = [];
@@ -76,7 +76,7 @@ public sealed record KvListChanges : IChangeSet
     public ulong ListIndex { get; init; }
 
     /// <summary>In a resync, the full contents in key order.</summary>
-    public IReadOnlyList<DirEntry> Entries { get; init; } = [];
+    public IReadOnlyList<KvRow> Entries { get; init; } = [];
 
     /// <summary>The last change to each key, in key order; empty in a resync.</summary>
     public IReadOnlyList<KvEvent> Changes { get; init; } = [];

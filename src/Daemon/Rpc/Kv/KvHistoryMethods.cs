@@ -41,9 +41,9 @@ internal static class KvHistoryMethods
     };
 
     /// <summary>Reads a key or prefix at a past index.</summary>
-    public static readonly ServiceMethod<KvHistoryQuery, IReadOnlyList<DirEntry>> ReadAt = new(
+    public static readonly ServiceMethod<KvHistoryQuery, IReadOnlyList<KvRow>> ReadAt = new(
         "KVS.ReadAt", MethodRoute.Read, RpcScheduling.ThreadPool,
-        KvHistoryQueryCodec.Write, KvHistoryQueryCodec.Read, ReplyForm.List("Entries", DirEntryCodec.Write, DirEntryCodec.Read))
+        KvHistoryQueryCodec.Write, KvHistoryQueryCodec.Read, ReplyForm.List("Entries", KvRowCodec.Write, KvRowCodec.Read))
     {
         Access = new("key:read, key:list") { IsByService = true },
     };

@@ -8,14 +8,14 @@ namespace Consul.Fast.Daemon.Rpc.Messages;
 /// <summary>Identifies the entries of a KV list. The digest is a sum, so a change updates it without the other entries.</summary>
 internal static class KvListDigest
 {
-    public static ulong Compute(IReadOnlyList<DirEntry> entries)
+    public static ulong Compute(IReadOnlyList<KvRow> entries)
     {
         var encoded = new ArrayBufferWriter<byte>();
         ulong digest = 0;
-        foreach (DirEntry entry in entries)
+        foreach (KvRow entry in entries)
         {
             encoded.ResetWrittenCount();
-            DirEntryCodec.Write(new MsgPackWriter(encoded), entry);
+            KvRowCodec.Write(new MsgPackWriter(encoded), entry);
             digest = unchecked(digest + XxHash3.HashToUInt64(encoded.WrittenSpan));
         }
 

@@ -1,5 +1,6 @@
 using System.Text;
 using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Net.MsgPack;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 
@@ -43,25 +44,25 @@ internal static class KvsMethods
     };
 
     /// <summary>Reads a key; returns null if it is missing. A non-blocking read completes synchronously and does not allocate.</summary>
-    public static readonly ServiceMethod<KeyRequest, DirEntry?> Get = new(
+    public static readonly ServiceMethod<KeyRequest, KvRow?> Get = new(
         "KVS.Get", MethodRoute.Read, RpcScheduling.Inline,
-        KeyRequestCodec.Write, KeyRequestCodec.Read, ReplyForm.Row("Entries", DirEntryCodec.Write, DirEntryCodec.Read))
+        KeyRequestCodec.Write, KeyRequestCodec.Read, ReplyForm.Value<KvRow?>("Entries", WriteSingle, ReadSingle, missing: null))
     {
         Access = new("key:read") { Allows = static (authorizer, request) => authorizer.MayReadKey(request.Key.Span) },
         Special = static handler => new KeyReadMethod("KVS.Get", handler),
-        Conditional = ConditionalRead.Rows<DirEntry?, DirEntry>(
-            static entry => HasLargeValue(entry) ? [entry!] : [], static (_, rows) => rows.Count == 0 ? null : rows[0],
-            ReferenceEqualityComparer.Instance),
+        Conditional = ConditionalRead.Rows<KvRow?, KvRow>(
+            static entry => HasLargeValue(entry) ? [entry!.Value] : [], static (_, rows) => rows.Count == 0 ? default(KvRow?) : rows[0],
+            EqualityComparer<KvRow>.Default),
         ConditionalIfLarge = new(HashKey, HasLargeValue),
     };
 
     /// <summary>Lists the entries under a prefix, in byte order.</summary>
-    public static readonly ServiceMethod<KeyRequest, IReadOnlyList<DirEntry>> List = new(
+    public static readonly ServiceMethod<KeyRequest, IReadOnlyList<KvRow>> List = new(
         "KVS.List", MethodRoute.Read, RpcScheduling.Inline,
-        KeyRequestCodec.Write, KeyRequestCodec.Read, ReplyForm.List("Entries", DirEntryCodec.Write, DirEntryCodec.Read))
+        KeyRequestCodec.Write, KeyRequestCodec.Read, ReplyForm.List("Entries", KvRowCodec.Write, KvRowCodec.Read))
     {
         Access = new("key:read, key:list") { IsByService = true },
-        Conditional = ConditionalRead.List<DirEntry>(),
+        Conditional = ConditionalRead.List(EqualityComparer<KvRow>.Default),
         IsLarge = IsLargeList,
     };
 
@@ -98,7 +99,23 @@ internal static class KvsMethods
         Access = new("key:read, key:list") { IsByService = true },
     };
 
-    private static bool HasLargeValue(DirEntry? entry) => entry?.Value?.Length >= HeldValueMin;
+    /// <summary>Encodes a row like <see cref="ReplyForm.Row"/>: as a list with one element, or as nil.</summary>
+    private static void WriteSingle(MsgPackWriter writer, KvRow? found)
+    {
+        if (found is not { } row)
+        {
+            writer.WriteNil();
+            return;
+        }
+
+        writer.WriteArrayHeader(1);
+        KvRowCodec.Write(writer, row);
+    }
+
+    private static KvRow? ReadSingle(ref MsgPackReader reader) =>
+        ReplyForm.ReadFirst(ref reader, DirEntryCodec.Read) is { } entry ? new KvRow(entry) : default(KvRow?);
+
+    private static bool HasLargeValue(KvRow? entry) => entry?.Value.Length >= HeldValueMin;
 
     private static int HashKey(KeyRequest request)
     {
@@ -108,11 +125,11 @@ internal static class KvsMethods
         return hash.ToHashCode();
     }
 
-    private static bool IsLargeList(IReadOnlyList<DirEntry> entries)
+    private static bool IsLargeList(IReadOnlyList<KvRow> entries)
     {
         long bytes = 0;
         for (int i = 0; i < entries.Count && bytes <= InlineListBytes; i++)
-            bytes += EntryBytes + entries[i].Key.Length + (entries[i].Value?.Length ?? 0);
+            bytes += EntryBytes + entries[i].Key.Length + entries[i].Value.Length;
         return bytes > InlineListBytes;
     }
 }

@@ -6,6 +6,7 @@ using Consul.Fast.Daemon.Server.Replication.Core;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
+using Consul.Fast.Storage.Tables;
 
 namespace Consul.Fast.Daemon.Server.Replication;
 
@@ -43,7 +44,7 @@ internal sealed class KvDestination(KvReplicationRule rule, StateStore store, Co
 
     /// <summary>Returns the operations that make the local keys match a listing, and the number of its keys in scope.</summary>
     /// <param name="listing">The source's entries, in key order.</param>
-    public (List<TxnOp> Writes, List<TxnOp> Deletes, int Listed) Compare(IReadOnlyList<DirEntry> listing)
+    public (List<TxnOp> Writes, List<TxnOp> Deletes, int Listed) Compare(IReadOnlyList<KvRow> listing)
     {
         List<TxnOp> writes = [], deletes = [];
         int listed = 0;
@@ -52,13 +53,13 @@ internal sealed class KvDestination(KvReplicationRule rule, StateStore store, Co
         _checkedIndex = state.LastIndex;
         KvRange local = state.KvWalk(_prefix, watches: null);
         bool hasLocal = local.MoveNext();
-        foreach (DirEntry entry in listing)
+        foreach (KvRow entry in listing)
         {
             byte[] key = MapKey(entry.Key);
             if (IsExcluded(key)) continue;
             listed++;
-            for (; hasLocal && local.Current.Key.AsSpan().SequenceCompareTo(key) < 0; hasLocal = local.MoveNext()) AddDelete(local.Current);
-            bool exists = hasLocal && local.Current.Key.AsSpan().SequenceEqual(key);
+            for (; hasLocal && local.Current.Key.SequenceCompareTo(key) < 0; hasLocal = local.MoveNext()) AddDelete(local.Current);
+            bool exists = hasLocal && local.Current.Key.SequenceEqual(key);
             if (!exists || !IsCopy(local.Current, entry)) writes.Add(Set(key, entry));
             if (exists) hasLocal = local.MoveNext();
         }
@@ -66,9 +67,9 @@ internal sealed class KvDestination(KvReplicationRule rule, StateStore store, Co
         for (; hasLocal; hasLocal = local.MoveNext()) AddDelete(local.Current);
         return (writes, deletes, listed);
 
-        void AddDelete(DirEntry extra)
+        void AddDelete(KvRow extra)
         {
-            if (!IsExcluded(extra.Key)) deletes.Add(Delete(extra.Key));
+            if (!IsExcluded(extra.Key)) deletes.Add(Delete(extra.GetKeyArray()));
         }
     }
 
@@ -103,12 +104,13 @@ internal sealed class KvDestination(KvReplicationRule rule, StateStore store, Co
 
     /// <summary>Returns a source key that has gone round a cycle of nested prefixes many times, or null.</summary>
     public byte[]? FindRunawayKey(KvChangeSet changes) => changes.Entries
-        .Concat(changes.Commits.SelectMany(static commit => commit.Changes).Select(static change => change.Entry).OfType<DirEntry>())
-        .FirstOrDefault(IsRunaway)?.Key;
+        .Concat(changes.Commits.SelectMany(static commit => commit.Changes).Select(static change => change.Entry).OfType<DirEntry>()
+            .Select(static entry => new KvRow(entry)))
+        .Where(IsRunaway).Select(static row => row.GetKeyArray()).FirstOrDefault();
 
     /// <summary>Such a key repeats a folder, and is a copy of the local key that has one repetition fewer.</summary>
-    private bool IsRunaway(DirEntry source) =>
-        source.Key.AsSpan().Count((byte)'/') >= KvCycles.RepetitionsMin && MapKey(source.Key) is var key && !IsExcluded(key)
+    private bool IsRunaway(KvRow source) =>
+        source.Key.Count((byte)'/') >= KvCycles.RepetitionsMin && MapKey(source.Key) is var key && !IsExcluded(key)
         && KvCycles.RemoveRepetition(key) is { } shorter
         && store.Current.KvGet(shorter, watches: null) is { } local && IsCopy(local, source);
 
@@ -139,19 +141,24 @@ internal sealed class KvDestination(KvReplicationRule rule, StateStore store, Co
 
     private static long GetSize(TxnOp op) => op.Kv!.DirEnt.Key.Length + (op.Kv.DirEnt.Value?.Length ?? 0);
 
-    private static bool IsCopy(DirEntry local, DirEntry source) =>
-        local.Flags == source.Flags && local.Expiry is null && local.Value.AsSpan().SequenceEqual(source.Value);
+    private static bool IsCopy(KvRow local, KvRow source) =>
+        local.Flags == source.Flags && local.Expiry is null && local.Value.SequenceEqual(source.Value);
 
     /// <summary>
     /// Leaves out the lock, whose session exists only in the source, and the TTL, which would delete the copy while the source is
     /// unreachable.
     /// </summary>
-    private static TxnOp Set(byte[] key, DirEntry source) =>
-        new() { Kv = new TxnKvOp(KvsOp.Set, new DirEntry { Key = key, Value = source.Value, Flags = source.Flags }) };
+    private static TxnOp Set(byte[] key, KvRow source) =>
+        new() { Kv = new TxnKvOp(KvsOp.Set, new DirEntry { Key = key, Value = source.ToEntry().Value, Flags = source.Flags }) };
 
     private static TxnOp Delete(byte[] key) => new() { Kv = new TxnKvOp(KvsOp.Delete, new DirEntry { Key = key }) };
 
-    private byte[] MapKey(byte[] sourceKey) => [.. _prefix, .. sourceKey.AsSpan(_sourceLength)];
+    private byte[] MapKey(ReadOnlySpan<byte> sourceKey) => [.. _prefix, .. sourceKey[_sourceLength..]];
 
-    private bool IsExcluded(byte[] key) => Array.Exists(_excludes, exclude => key.AsSpan().StartsWith(exclude));
+    private bool IsExcluded(ReadOnlySpan<byte> key)
+    {
+        foreach (byte[] exclude in _excludes)
+            if (key.StartsWith(exclude)) return true;
+        return false;
+    }
 }

@@ -1,11 +1,9 @@
 namespace Consul.Fast.Storage.Records;
 
-/// <summary>An entry in the KV store. Keys are compared as raw bytes.</summary>
+/// <summary>A KV entry as an object; reads return a <see cref="KvRow"/>. Keys are compared as raw bytes.</summary>
 public class DirEntry
 {
     public static readonly DirEntry None = new() { Key = [] };
-
-    private string? _modifyIndexText;
 
     public required byte[] Key { get; init; }
 
@@ -23,9 +21,6 @@ public class DirEntry
     public ulong CreateIndex { get; init; }
 
     public ulong ModifyIndex { get; init; }
-
-    /// <summary>The modify index as a header value, cached because every read of the entry needs it.</summary>
-    public string ModifyIndexText => _modifyIndexText ??= ModifyIndex.ToString();
 
     /// <summary>The TTL, or null. A subclass stores it, so that other entries need no memory for it.</summary>
     public virtual KvExpiry? Expiry => null;

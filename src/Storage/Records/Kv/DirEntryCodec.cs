@@ -7,12 +7,13 @@ public static class DirEntryCodec
 {
     public static void Write(MsgPackWriter writer, DirEntry? entry)
     {
-        if (entry is null)
-        {
-            writer.WriteNil();
-            return;
-        }
+        if (entry is null) writer.WriteNil();
+        else Write(writer, DirEntryView.From(entry), hasValue: entry.Value is not null);
+    }
 
+    /// <param name="hasValue">False to encode the value as nil.</param>
+    internal static void Write(MsgPackWriter writer, scoped in DirEntryView entry, bool hasValue)
+    {
         KvExpiry? expiry = entry.Expiry;
         if (expiry is not null && LevelBuffer.Omits(writer, KvExpiry.Feature, describes: false)) expiry = null;
         writer.WriteMapHeader(expiry is null ? 7 : 9);
@@ -29,7 +30,8 @@ public static class DirEntryCodec
         writer.WriteKey("Session"u8);
         writer.WriteString(entry.Session);
         writer.WriteKey("Value"u8);
-        writer.WriteBytesOrNil(entry.Value);
+        if (hasValue) writer.WriteBytes(entry.Value);
+        else writer.WriteNil();
         if (expiry is null) return;
         writer.WriteKey("TTL"u8);
         writer.WriteInt64(expiry.TtlNs);
@@ -91,11 +93,11 @@ internal ref struct DirEntryView
     }.With(Expiry);
 
     /// <summary>Returns whether all fields equal those of the given entry.</summary>
-    public readonly bool IsSame(DirEntry entry) =>
+    public readonly bool IsSame(KvRow entry) =>
         ModifyIndex == entry.ModifyIndex && CreateIndex == entry.CreateIndex && Flags == entry.Flags && LockIndex == entry.LockIndex
         && Session == entry.Session && Key.SequenceEqual(entry.Key) && Value.SequenceEqual(entry.Value) && Expiry == entry.Expiry;
 
-    public static DirEntryView From(DirEntry entry) => new()
+    public static DirEntryView From(KvRow entry) => new()
     {
         Key = entry.Key,
         Value = entry.Value,

@@ -90,14 +90,14 @@ public static class UnchangedCommands
         foreach (TxnOp op in request.Ops)
         {
             if (op.Kv is not { } kv) continue;
-            DirEntry? entry = state.Tables.Kv.Get(kv.DirEnt.Key);
+            KvRow? entry = state.Tables.Kv.Get(kv.DirEnt.Key);
             bool fails = kv.Verb switch
             {
                 "cas" => (entry?.ModifyIndex ?? 0) != kv.DirEnt.ModifyIndex,
                 "check-index" => entry?.ModifyIndex != kv.DirEnt.ModifyIndex,
                 "check-not-exists" => entry is not null,
                 "check-session" or "unlock" => entry?.Session != kv.DirEnt.Session,
-                "lock" => entry is { Session.Length: > 0 } && entry.Session != kv.DirEnt.Session,
+                "lock" => entry is { Session.Length: > 0 } held && held.Session != kv.DirEnt.Session,
                 _ => false,
             };
             if (fails) return true;
@@ -113,21 +113,21 @@ public static class UnchangedCommands
     private static bool IsLikely(StateTables tables, string op, DirEntry request)
     {
         if (op == KvsOp.DeleteTree) return !tables.Kv.WithPrefix(request.Key).MoveNext();
-        DirEntry? entry = tables.Kv.Get(request.Key);
+        KvRow? entry = tables.Kv.Get(request.Key);
         return op switch
         {
-            KvsOp.Set => entry is not null && IsSame(entry, request),
-            KvsOp.Cas => (entry?.ModifyIndex ?? 0) != request.ModifyIndex || (entry is not null && IsSame(entry, request)),
+            KvsOp.Set => IsSame(entry, request),
+            KvsOp.Cas => (entry?.ModifyIndex ?? 0) != request.ModifyIndex || IsSame(entry, request),
             KvsOp.Delete => entry is null,
-            KvsOp.DeleteCas => entry is null || entry.ModifyIndex != request.ModifyIndex,
-            KvsOp.Lock => entry is { Session.Length: > 0 } && (entry.Session != request.Session || IsSame(entry, request)),
-            KvsOp.Unlock => entry is null || entry.Session != request.Session,
+            KvsOp.DeleteCas => entry?.ModifyIndex != request.ModifyIndex,
+            KvsOp.Lock => entry is { Session.Length: > 0 } held && (held.Session != request.Session || IsSame(entry, request)),
+            KvsOp.Unlock => entry?.Session != request.Session,
             _ => false,
         };
     }
 
-    private static bool IsSame(DirEntry entry, DirEntry request) =>
-        entry.Expiry is null && request.Expiry is null && entry.Flags == request.Flags && entry.Value.AsSpan().SequenceEqual(request.Value);
+    private static bool IsSame(KvRow? entry, DirEntry request) =>
+        entry is { Expiry: null } row && request.Expiry is null && row.Flags == request.Flags && row.Value.SequenceEqual(request.Value);
 
     private static byte[] GetKey(string node, string id)
     {

@@ -60,11 +60,11 @@ internal static class KvHistoryTables
 
     /// <summary>Returns whether a change only restarted the key's TTL.</summary>
     /// <param name="written">The entry after the change; null if the key was deleted.</param>
-    public static bool IsRenewal(KvHistoryRecord record, DirEntry? written) =>
-        record.Previous is { Expiry: { } expiry } previous && written?.Expiry?.TtlNs == expiry.TtlNs
+    public static bool IsRenewal(KvHistoryRecord record, KvRow? written) =>
+        record.Previous is { Expiry: { } expiry } previous && written is { } row && row.Expiry?.TtlNs == expiry.TtlNs
         && (previous.CreateIndex, previous.Flags, previous.LockIndex, previous.Session)
-            == (written.CreateIndex, written.Flags, written.LockIndex, written.Session)
-        && previous.Value.AsSpan().SequenceEqual(written.Value);
+            == (row.CreateIndex, row.Flags, row.LockIndex, row.Session)
+        && previous.Value.AsSpan().SequenceEqual(row.Value);
 
     /// <summary>Returns the value for <see cref="KvHistoryRule.OldestTime"/>, which servers of a lower state level would drop.</summary>
     public static GoTime? SelectOldestTime(StateEdit edit, GoTime time) =>

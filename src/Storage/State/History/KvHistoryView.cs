@@ -16,7 +16,7 @@ public sealed class KvHistoryView
     private readonly KvHistoryRule _rule;
     private readonly bool _recurse;
     private readonly List<KvHistoryRecord[]> _changed;
-    private readonly List<DirEntry> _current;
+    private readonly List<KvRow> _current;
 
     private KvHistoryView(StateTables tables, KvHistoryRule rule, ReadOnlySpan<byte> key, bool recurse)
     {
@@ -34,27 +34,28 @@ public sealed class KvHistoryView
     /// <summary>Removes the keys that the caller cannot read.</summary>
     /// <returns>Whether any key was removed.</returns>
     public bool Hide(Func<byte[], bool> isHidden) =>
-        _changed.RemoveAll(records => isHidden(records[0].Key)) + _current.RemoveAll(entry => isHidden(entry.Key)) > 0;
+        _changed.RemoveAll(records => isHidden(records[0].Key)) + _current.RemoveAll(row => isHidden(row.GetKeyArray())) > 0;
 
     /// <summary>Returns all known versions, including the current ones, newest first.</summary>
     public IEnumerable<KvVersion> ListVersions()
     {
         ByteMap<KvHistoryRecord[]> byKey = _tables.Generic.Get(KvHistoryTables.ByKey);
-        IEnumerable<KvVersion> unchanged = _current.Where(entry => byKey.Get(entry.Key) is null).Select(DescribeUnrecorded);
+        IEnumerable<KvVersion> unchanged =
+            _current.Where(row => byKey.Get(row.Key) is null).Select(static row => DescribeUnrecorded(row.ToEntry()));
         return _changed.SelectMany(DescribeChanges).Concat(unchanged)
             .OrderByDescending(static version => version.Index).ThenBy(static version => version.Key, StringComparer.Ordinal);
     }
 
     /// <summary>Reads the entries that existed after the command at <paramref name="index"/>, in byte order of their keys.</summary>
     /// <returns>Null on success, or the reason why the entries are unknown.</returns>
-    public string? ReadAt(ulong index, out IReadOnlyList<DirEntry> entries)
+    public string? ReadAt(ulong index, out IReadOnlyList<KvRow> entries)
     {
         entries = [];
         if (FindChangesAfter(index, allowsPurged: false, out List<KvHistoryRecord> changes) is { } error) return error;
-        List<DirEntry> found = _current.FindAll(entry => entry.ModifyIndex <= index);
-        found.AddRange(changes.Select(static change => change.Previous).OfType<DirEntry>());
-        found.Sort(static (left, right) => left.Key.AsSpan().SequenceCompareTo(right.Key));
-        entries = found;
+        List<KvRow> found = _current.FindAll(row => row.ModifyIndex <= index);
+        found.AddRange(changes.Select(static change => change.Previous).OfType<DirEntry>().Select(static entry => new KvRow(entry)));
+        found.Sort(static (left, right) => left.Key.SequenceCompareTo(right.Key));
+        entries = KvRow.Detach(found);
         return null;
     }
 
@@ -110,7 +111,7 @@ public sealed class KvHistoryView
         bool skipsPurged = _recurse && SystemMetadataCommands.GetLevel(_tables) >= KvHistoryRequest.PurgeFeature.Level;
         if (FindChangesAfter(index, skipsPurged, out List<KvHistoryRecord> changes) is { } error) return error;
         steps.AddRange(changes
-            .Select(change => new KvRollbackStep(change.Key, _tables.Kv.Get(change.Key), change.Previous, change.IsPurged()))
+            .Select(change => new KvRollbackStep(change.Key, _tables.Kv.Get(change.Key)?.ToEntry(), change.Previous, change.IsPurged()))
             .Where(static step => step.MayDiffer));
         return null;
     }
@@ -130,7 +131,7 @@ public sealed class KvHistoryView
     {
         for (int i = records.Length - 1; i >= 0; i--)
         {
-            if (!KvHistoryTables.IsRenewal(records[i], GetWritten(records, i))) return records[i].Index;
+            if (GetWritten(records, i) is not { } written || !KvHistoryTables.IsRenewal(records[i], written)) return records[i].Index;
         }
 
         // The change was pruned, or made before the rule. A read fails if it needs that change.
@@ -139,7 +140,7 @@ public sealed class KvHistoryView
 
     /// <summary>Returns the entry that one of a key's changes wrote; null for a delete.</summary>
     private DirEntry? GetWritten(KvHistoryRecord[] records, int position) =>
-        position + 1 < records.Length ? records[position + 1].Previous : _tables.Kv.Get(records[position].Key);
+        position + 1 < records.Length ? records[position + 1].Previous : _tables.Kv.Get(records[position].Key)?.ToEntry();
 
     private string? CheckUnchanged(ulong cas)
     {
@@ -207,6 +208,14 @@ public sealed class KvHistoryView
         Time = write?.Time,
         AccessorId = write?.Accessor ?? "",
     };
+
+    private static List<KvRow> Select(KvTable table, ReadOnlySpan<byte> key, bool recurse)
+    {
+        if (!recurse) return table.Get(key) is { } single ? [single] : [];
+        var rows = new List<KvRow>();
+        foreach (KvRow row in table.WithPrefix(key)) rows.Add(row);
+        return rows;
+    }
 
     private static List<T> Select<T>(ByteMap<T> table, ReadOnlySpan<byte> key, bool recurse)
         where T : class

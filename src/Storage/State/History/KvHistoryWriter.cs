@@ -28,7 +28,7 @@ internal sealed class KvHistoryWriter(StateEdit edit, byte[] prefix, KvHistoryRu
             for (int i = first; i < edit.KvChanges.Count; i++)
             {
                 KvChange change = edit.KvChanges[i];
-                if (!change.Key.AsSpan().StartsWith(row.Key)) continue;
+                if (!change.Key.StartsWith(row.Key)) continue;
                 (writer ??= new KvHistoryWriter(edit, row.Key.ToArray(), row.Value)).Append(change);
             }
 
@@ -101,9 +101,9 @@ internal sealed class KvHistoryWriter(StateEdit edit, byte[] prefix, KvHistoryRu
         if (lastIndex == change.Index) return;
         var record = new KvHistoryRecord
         {
-            Key = change.Key,
+            Key = change.GetKeyArray(),
             Index = change.Index,
-            Previous = change.Before,
+            Previous = change.Before?.ToEntry(),
             PreviousIndex = change.Before?.ModifyIndex ?? lastIndex,
             // A command lacks its origin only if the leader proposed it before applying the first rule.
             Time = edit.Origin is { } origin

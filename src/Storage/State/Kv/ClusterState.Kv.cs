@@ -7,52 +7,55 @@ namespace Consul.Fast.Storage.State;
 /// <summary>Reads of the key-value store.</summary>
 public sealed partial class ClusterState
 {
+    /// <inheritdoc cref="KvTable.Bytes"/>
+    public long KvBytes => Tables.Kv.Bytes;
+
     /// <summary>
     /// Returns an entry, or null. Does not allocate without a watch set. The index for a missing key is <see cref="KvTableIndex"/>.
     /// </summary>
-    public DirEntry? KvGet(ReadOnlySpan<byte> key, WatchSet? watches)
+    public KvRow? KvGet(ReadOnlySpan<byte> key, WatchSet? watches)
     {
         watches?.AddKey(WatchTable.Kv, key);
         return Tables.Kv.Get(key);
     }
 
     /// <summary>Returns the entries with a prefix, in byte order of their keys.</summary>
-    public QueryResult<IReadOnlyList<DirEntry>> KvList(ReadOnlySpan<byte> prefix, WatchSet? watches)
+    public QueryResult<IReadOnlyList<KvRow>> KvList(ReadOnlySpan<byte> prefix, WatchSet? watches)
     {
-        var entries = new List<DirEntry>(Tables.Kv.WithPrefix(prefix).CountRest());
+        var entries = new List<KvRow>(Tables.Kv.WithPrefix(prefix).CountRest());
         ulong latest = 0;
-        foreach (DirEntry entry in KvWalk(prefix, watches))
+        foreach (KvRow entry in KvWalk(prefix, watches))
         {
             entries.Add(entry);
             latest = Math.Max(latest, entry.ModifyIndex);
         }
 
-        return new QueryResult<IReadOnlyList<DirEntry>>(KvListIndex(prefix, latest), entries);
+        return new QueryResult<IReadOnlyList<KvRow>>(KvListIndex(prefix, latest), KvRow.Detach(entries));
     }
 
     /// <summary>Enumerates the entries of <see cref="KvList"/> without copying them. Does not allocate without a watch set.</summary>
     public KvRange KvWalk(ReadOnlySpan<byte> prefix, WatchSet? watches)
     {
         watches?.AddPrefix(WatchTable.Kv, prefix);
-        return new KvRange(Tables.Kv.WithPrefix(prefix));
+        return Tables.Kv.WithPrefix(prefix);
     }
 
     /// <summary>Enumerates the entries with a prefix, starting at <paramref name="start"/>, which must have the prefix.</summary>
-    public KvRange KvWalkFrom(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> start) => new(Tables.Kv.WithPrefix(prefix, start));
+    public KvRange KvWalkFrom(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> start) => Tables.Kv.WithPrefix(prefix, start);
 
     /// <summary>
     /// Returns <see cref="KvPrefixIndex(ReadOnlySpan{byte})"/> if at most <c>most</c> entries match. Otherwise returns the table index,
     /// which is never lower, so blocking queries miss no change.
     /// </summary>
     public ulong KvPrefixIndex(ReadOnlySpan<byte> prefix, int most) =>
-        HasAtMost(Tables.Kv, prefix, most) ? KvPrefixIndex(prefix) : KvTableIndex;
+        HasAtMostKeys(prefix, most) ? KvPrefixIndex(prefix) : KvTableIndex;
 
     /// <summary>Returns the index for a prefix listing: the latest change under the prefix, including deletions.</summary>
     public ulong KvPrefixIndex(ReadOnlySpan<byte> prefix)
     {
         if (prefix.IsEmpty) return KvTableIndex;
         ulong latest = 0;
-        foreach (DirEntry entry in KvWalk(prefix, watches: null)) latest = Math.Max(latest, entry.ModifyIndex);
+        foreach (KvRow entry in KvWalk(prefix, watches: null)) latest = Math.Max(latest, entry.ModifyIndex);
         return KvListIndex(prefix, latest);
     }
 
@@ -69,18 +72,4 @@ public sealed partial class ClusterState
             index = Math.Max(index, Tables.Tombstones.Get(prefix[..length]));
         return index == 0 ? KvTableIndex : Math.Max(index, RemovalIndexes.Find(Tables, RemovalScope.Keys, ""));
     }
-}
-
-/// <summary>Walks key-value entries in key order.</summary>
-public ref struct KvRange
-{
-    private ByteMapRange<DirEntry> _range;
-
-    internal KvRange(ByteMapRange<DirEntry> range) => _range = range;
-
-    public readonly DirEntry Current => _range.CurrentValue;
-
-    public readonly KvRange GetEnumerator() => this;
-
-    public bool MoveNext() => _range.MoveNext();
 }

@@ -4,9 +4,14 @@ namespace Consul.Fast.Storage.State;
 
 /// <summary>One key that a command created, modified or deleted. A recursive delete yields one change per key.</summary>
 /// <param name="Index">The Raft index of the command. The changes of a transaction share it.</param>
-/// <param name="Before">The previous entry; null if the key was created.</param>
+/// <param name="Before">The previous row; null if the key was created.</param>
 /// <param name="After">The new entry; null if the key was deleted.</param>
-public readonly record struct KvChange(ulong Index, DirEntry? Before, DirEntry? After)
+public readonly record struct KvChange(ulong Index, KvRow? Before, DirEntry? After)
 {
-    public byte[] Key => (After ?? Before)!.Key;
+    public ReadOnlySpan<byte> Key => Latest.Key;
+
+    private KvRow Latest => After ?? Before!.Value;
+
+    /// <inheritdoc cref="KvRow.GetKeyArray"/>
+    public byte[] GetKeyArray() => Latest.GetKeyArray();
 }

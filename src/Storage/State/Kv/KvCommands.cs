@@ -7,9 +7,9 @@ namespace Consul.Fast.Storage.State;
 /// <summary>Applies KVS commands, decoding them in place from the log entry.</summary>
 internal static class KvCommands
 {
-    public static readonly SnapshotTable<DirEntry> Table = new(
+    public static readonly SnapshotTable<KvRow> Table = new(
         new SnapshotRecord<DirEntry>(CommandType.Kvs, "keys", DirEntryCodec.Write, DirEntryCodec.Read, KvWriter.Restore),
-        ("key", "keys"), static tables => tables.Kv, static (writer, _, entry) => DirEntryCodec.Write(writer, entry), IsSecret: true);
+        ("key", "keys"), static tables => tables.Kv, static (writer, _, row) => KvRowCodec.Write(writer, row), IsSecret: true);
 
     public static readonly RaftCommand<KvsRequest> Command = new(CommandType.Kvs, KvsRequestCodec.Write, Apply)
     {
@@ -52,6 +52,6 @@ internal static class KvCommands
         }
     }
 
-    private static object Verdict((DirEntry? Entry, string? Error) outcome) =>
+    private static object Verdict((KvRow? Entry, string? Error) outcome) =>
         outcome.Error is { } error ? new ApplyError(error) : ApplyResults.From(outcome.Entry is not null);
 }

@@ -63,9 +63,9 @@ internal static class KvDeadlines
     public static string? Restore(StateEdit edit, KvDeadline record)
     {
         if (record.Key is not { Length: > 0 } key) edit.Rows(Clock).Set([], record.Nanoseconds);
-        else if (edit.Kv.Get(key) is not { Expiry: not null } entry) return "a deadline belongs to no key with a TTL";
+        else if (edit.Kv.Get(key) is not { Expiry: not null }) return "a deadline belongs to no key with a TTL";
         else if (record.RefreshIndex > 0) edit.Rows(Refreshes).Set(key, record.RefreshIndex);
-        else SetDeadline(edit, entry.Key, record.Nanoseconds);
+        else SetDeadline(edit, key, record.Nanoseconds);
         return null;
     }
 
@@ -84,12 +84,12 @@ internal static class KvDeadlines
 
     private static ApplyError? Refresh(StateEdit edit, ulong index, KvRefreshRequest request)
     {
-        if (edit.Kv.Get(request.Key) is not { } entry) return new ApplyError(KvRefreshErrors.Missing(request.Key));
+        if (edit.Kv.Get(request.Key)?.ToEntry() is not { } entry) return new ApplyError(KvRefreshErrors.Missing(request.Key));
         if (request.Cas > 0 && request.Cas != entry.ModifyIndex)
             return new ApplyError(KvRefreshErrors.Changed(entry.Key, entry.ModifyIndex, request.Cas));
         if (entry.Expiry is not { } expiry) return new ApplyError(KvRefreshErrors.NoTtl(entry.Key));
         long expiresAt = request.UnixMilliseconds + (expiry.TtlNs / GoDuration.Millisecond);
-        edit.Kv.Set(entry.Key, entry.With(expiry with { UnixMilliseconds = expiresAt }));
+        edit.Kv.Set(entry.With(expiry with { UnixMilliseconds = expiresAt }));
         Remove(edit, entry.Key);
         Add(edit, entry.Key);
         edit.Rows(Refreshes).Set(entry.Key, index);
@@ -102,7 +102,7 @@ internal static class KvDeadlines
         foreach (ByteMapEntry<byte[]> row in edit.Rows(Queue).WithPrefix(QueueKey(Unstarted, [])))
         {
             if (written.Count >= request.Limit) break;
-            DirEntry entry = edit.Kv.Get(row.Value)!;
+            DirEntry entry = edit.Kv.Get(row.Value)!.Value.ToEntry();
             if (Math.Max(entry.ModifyIndex, edit.Get(Refreshes, entry.Key)) <= request.WriteIndex) written.Add(entry);
         }
 

@@ -7,14 +7,16 @@ namespace Consul.Fast.Storage.State;
 /// <param name="Entry">The new entry; null if the key was deleted.</param>
 public readonly record struct KvLogEntry(ulong Index, byte[] Key, DirEntry? Entry) : ILoggedChange
 {
+    private const int Overhead = 128;
+
     /// <summary>The approximate size of a change, in memory or encoded.</summary>
     public int Size => GetSize(Key, Entry);
 
     /// <inheritdoc cref="Size"/>
-    public static int GetSize(ReadOnlySpan<byte> key, DirEntry? entry) => 128 + key.Length + (entry?.Value?.Length ?? 0);
+    public static int GetSize(ReadOnlySpan<byte> key, DirEntry? entry) => Overhead + key.Length + (entry?.Value?.Length ?? 0);
 
     /// <summary>Returns the approximate size of entries, in memory or encoded.</summary>
-    public static long GetSize(IReadOnlyList<DirEntry> entries) => entries.Sum(static entry => (long)GetSize(entry.Key, entry));
+    public static long GetSize(IReadOnlyList<KvRow> rows) => rows.Sum(static row => (long)Overhead + row.Key.Length + row.Value.Length);
 }
 
 /// <summary>Selects one key, or all keys with a prefix.</summary>

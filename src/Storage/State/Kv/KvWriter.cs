@@ -12,9 +12,9 @@ internal static class KvWriter
 
     /// <summary>Stores the value, flags and TTL. Preserves the lock holder and takes the lock index from the request.</summary>
     /// <returns>The stored entry; the existing one if nothing changed.</returns>
-    public static DirEntry Set(StateEdit edit, ulong index, in DirEntryView request)
+    public static KvRow Set(StateEdit edit, ulong index, in DirEntryView request)
     {
-        DirEntry? existing = edit.Kv.Get(request.Key);
+        KvRow? existing = edit.Kv.Get(request.Key);
         return Store(edit, index, request, existing, existing?.Session ?? "", request.LockIndex);
     }
 
@@ -22,58 +22,55 @@ internal static class KvWriter
     /// Performs a check-and-set: request index 0 requires that the key does not exist, any other index must match its modify index.
     /// </summary>
     /// <returns>The entry, or null when the condition does not hold.</returns>
-    public static DirEntry? SetIfUnchanged(StateEdit edit, ulong index, in DirEntryView request)
+    public static KvRow? SetIfUnchanged(StateEdit edit, ulong index, in DirEntryView request)
     {
-        DirEntry? existing = edit.Kv.Get(request.Key);
+        KvRow? existing = edit.Kv.Get(request.Key);
         if ((existing?.ModifyIndex ?? 0) != request.ModifyIndex) return null;
         return Store(edit, index, request, existing, existing?.Session ?? "", request.LockIndex);
     }
 
     /// <returns>The entry; null without an error when another session holds the key.</returns>
-    public static (DirEntry? Entry, string? Error) Lock(StateEdit edit, ulong index, in DirEntryView request)
+    public static (KvRow? Entry, string? Error) Lock(StateEdit edit, ulong index, in DirEntryView request)
     {
         if (request.Session.Length == 0) return (null, MissingSession);
         if (UuidText.Check(request.Session) is { } malformed) return (null, $"failed session lookup: index error: {malformed}");
         if (SessionWriter.Find(edit, request.Session) is null) return (null, $"invalid session {GoText.Quote(request.Session)}");
-        DirEntry? existing = edit.Kv.Get(request.Key);
+        KvRow? existing = edit.Kv.Get(request.Key);
         ulong lockIndex = 1;
-        if (existing is not null)
+        if (existing is { } row)
         {
-            if (existing.Session.Length > 0 && existing.Session != request.Session) return (null, null);
-            lockIndex = existing.LockIndex + (existing.Session.Length == 0 ? 1UL : 0);
+            if (row.Session.Length > 0 && row.Session != request.Session) return (null, null);
+            lockIndex = row.LockIndex + (row.Session.Length == 0 ? 1UL : 0);
         }
 
         return (Store(edit, index, request, existing, request.Session, lockIndex), null);
     }
 
     /// <returns>The entry; null without an error when the session does not hold the key.</returns>
-    public static (DirEntry? Entry, string? Error) Unlock(StateEdit edit, ulong index, in DirEntryView request)
+    public static (KvRow? Entry, string? Error) Unlock(StateEdit edit, ulong index, in DirEntryView request)
     {
         if (request.Session.Length == 0) return (null, MissingSession);
-        DirEntry? existing = edit.Kv.Get(request.Key);
-        if (existing is null || existing.Session != request.Session) return (null, null);
+        if (edit.Kv.Get(request.Key) is not { } existing || existing.Session != request.Session) return (null, null);
         return (Store(edit, index, request, existing, "", existing.LockIndex), null);
     }
 
     /// <summary>Removes a key and leaves a tombstone.</summary>
     public static void Delete(StateEdit edit, ulong index, ReadOnlySpan<byte> key)
     {
-        DirEntry? existing = edit.Kv.Get(key);
-        if (existing is null) return;
+        if (edit.Kv.Get(key) is not { } existing) return;
         edit.Kv.Remove(key);
         Unlink(edit, existing);
-        edit.Tombstones.Set(existing.Key, index);
+        edit.Tombstones.Set(key, index);
         edit.SetIndex(IndexNames.Tombstones, index);
         edit.KvIndex = index;
-        edit.Changes.Add(WatchTable.Kv, existing.Key);
+        edit.Changes.Add(WatchTable.Kv, existing.GetKeyArray());
         edit.KvChanges.Add(new KvChange(index, existing, After: null));
     }
 
     /// <returns>True if the key was deleted or did not exist; false if its modify index does not match.</returns>
     public static bool DeleteIfUnchanged(StateEdit edit, ulong index, in DirEntryView request)
     {
-        DirEntry? existing = edit.Kv.Get(request.Key);
-        if (existing is null) return true;
+        if (edit.Kv.Get(request.Key) is not { } existing) return true;
         if (existing.ModifyIndex != request.ModifyIndex) return false;
         Delete(edit, index, request.Key);
         return true;
@@ -82,13 +79,16 @@ internal static class KvWriter
     /// <summary>Deletes all keys with a prefix and leaves one tombstone for the prefix, unless the prefix is empty.</summary>
     public static void DeleteTree(StateEdit edit, ulong index, ReadOnlySpan<byte> prefix)
     {
-        foreach (ByteMapEntry<DirEntry> entry in edit.Kv.WithPrefix(prefix))
+        int count = edit.Kv.WithPrefix(prefix).CountRest();
+        if (count == 0) return;
+        edit.KvChanges.EnsureCapacity(edit.KvChanges.Count + count);
+        foreach (KvRow row in edit.Kv.WithPrefix(prefix))
         {
-            Unlink(edit, entry.Value);
-            edit.KvChanges.Add(new KvChange(index, entry.Value, After: null));
+            Unlink(edit, row);
+            edit.KvChanges.Add(new KvChange(index, row, After: null));
         }
 
-        if (edit.Kv.RemovePrefix(prefix) == 0) return;
+        edit.Kv.RemovePrefix(prefix);
         byte[] range = prefix.ToArray();
         if (range.Length > 0)
         {
@@ -105,7 +105,7 @@ internal static class KvWriter
     }
 
     /// <summary>Releases a session's lock on a key, leaving the rest of the entry and its deadline unchanged.</summary>
-    public static void Release(StateEdit edit, ulong index, DirEntry held)
+    public static void Release(StateEdit edit, ulong index, KvRow held)
     {
         DirEntryView view = DirEntryView.From(held);
         Replace(edit, index, view, held, "", held.LockIndex);
@@ -114,18 +114,24 @@ internal static class KvWriter
     /// <summary>Restores an entry from a snapshot, unmodified.</summary>
     public static void Restore(StateEdit edit, DirEntry entry)
     {
-        edit.Kv.Set(entry.Key, entry);
-        MoveLock(edit, entry.Key, "", entry.Session);
-        if (entry.Expiry is not null) KvDeadlines.Add(edit, entry.Key);
+        edit.Kv.Set(entry);
+        LinkRestored(edit, DirEntryView.From(entry));
+    }
+
+    /// <summary>Adds an entry from a snapshot to the tables of locks and deadlines, and to the table's index.</summary>
+    public static void LinkRestored(StateEdit edit, in DirEntryView entry)
+    {
+        if (entry.Session.Length > 0) MoveLock(edit, entry.Key.ToArray(), "", entry.Session);
+        if (entry.Expiry is not null) KvDeadlines.Add(edit, entry.Key.ToArray());
         edit.RaiseIndex(IndexNames.Kvs, entry.ModifyIndex);
     }
 
     /// <summary>Stores a client's write, unless it changes nothing. A write with a TTL is always a change, because it renews.</summary>
-    private static DirEntry Store(
-        StateEdit edit, ulong index, in DirEntryView request, DirEntry? existing, string session, ulong lockIndex)
+    private static KvRow Store(
+        StateEdit edit, ulong index, in DirEntryView request, KvRow? existing, string session, ulong lockIndex)
     {
-        if (existing is { Expiry: null } && request.Expiry is null && existing.LockIndex == lockIndex && existing.Flags == request.Flags
-            && existing.Session == session && existing.Value.AsSpan().SequenceEqual(request.Value)) return existing;
+        if (existing is { Expiry: null } row && request.Expiry is null && row.LockIndex == lockIndex && row.Flags == request.Flags
+            && row.Session == session && row.Value.SequenceEqual(request.Value)) return row;
         DirEntry stored = Replace(edit, index, request, existing, session, lockIndex);
         if (existing?.Expiry is not null) KvDeadlines.Remove(edit, stored.Key);
         if (request.Expiry is not null) KvDeadlines.Add(edit, stored.Key);
@@ -133,9 +139,9 @@ internal static class KvWriter
     }
 
     private static DirEntry Replace(
-        StateEdit edit, ulong index, in DirEntryView request, DirEntry? existing, string session, ulong lockIndex)
+        StateEdit edit, ulong index, in DirEntryView request, KvRow? existing, string session, ulong lockIndex)
     {
-        // Reusing the existing entry's key would cost the GC a cache miss; a copy is adjacent to the new entry.
+        // The change log retains this object even if the table packs a copy.
         byte[] key = request.Key.ToArray();
         DirEntry stored = new DirEntry
         {
@@ -147,7 +153,7 @@ internal static class KvWriter
             CreateIndex = existing?.CreateIndex ?? index,
             ModifyIndex = index,
         }.With(request.Expiry);
-        edit.Kv.Set(key, stored);
+        edit.Kv.Set(stored);
         MoveLock(edit, key, existing?.Session ?? "", session);
         edit.KvIndex = index;
         edit.Changes.Add(WatchTable.Kv, key);
@@ -156,10 +162,10 @@ internal static class KvWriter
     }
 
     /// <summary>Removes a deleted entry from the tables of locks and deadlines.</summary>
-    private static void Unlink(StateEdit edit, DirEntry entry)
+    private static void Unlink(StateEdit edit, KvRow row)
     {
-        MoveLock(edit, entry.Key, entry.Session, "");
-        if (entry.Expiry is not null) KvDeadlines.Remove(edit, entry.Key);
+        if (row.Session.Length > 0) MoveLock(edit, row.GetKeyArray(), row.Session, "");
+        if (row.Expiry is not null) KvDeadlines.Remove(edit, row.GetKeyArray());
     }
 
     private static void MoveLock(StateEdit edit, byte[] key, string from, string to)

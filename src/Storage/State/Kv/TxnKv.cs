@@ -1,7 +1,6 @@
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
-using Consul.Fast.Storage.Tables;
 
 namespace Consul.Fast.Storage.State;
 
@@ -29,12 +28,12 @@ internal static class TxnKv
                 return KvWriter.SetIfUnchanged(edit, index, request) is { } set
                     ? Written(set, results) : $"failed to set key {GoText.Quote(request.Key)}, index is stale";
             case KvsOp.Lock:
-                (DirEntry? locked, string? lockError) = KvWriter.Lock(edit, index, request);
-                if (locked is not null) return Written(locked, results);
+                (KvRow? locked, string? lockError) = KvWriter.Lock(edit, index, request);
+                if (locked is { } lockedRow) return Written(lockedRow, results);
                 return lockError ?? $"failed to lock key {GoText.Quote(request.Key)}, lock is already held";
             case KvsOp.Unlock:
-                (DirEntry? unlocked, string? unlockError) = KvWriter.Unlock(edit, index, request);
-                if (unlocked is not null) return Written(unlocked, results);
+                (KvRow? unlocked, string? unlockError) = KvWriter.Unlock(edit, index, request);
+                if (unlocked is { } unlockedRow) return Written(unlockedRow, results);
                 return unlockError ?? $"failed to unlock key {GoText.Quote(request.Key)}, lock isn't held, or is held by another session";
             default:
                 return Read(edit, op, results);
@@ -48,11 +47,11 @@ internal static class TxnKv
         DirEntry requested = op.DirEnt;
         if (op.Verb == KvsOp.GetTree)
         {
-            foreach (ByteMapEntry<DirEntry> entry in edit.Kv.WithPrefix(requested.Key)) results.Add(new TxnResult { Kv = entry.Value });
+            foreach (KvRow row in edit.Kv.WithPrefix(requested.Key)) results.Add(new TxnResult { Kv = row.ToEntry() });
             return null;
         }
 
-        DirEntry? found = edit.Kv.Get(requested.Key);
+        DirEntry? found = edit.Kv.Get(requested.Key)?.ToEntry();
         switch (op.Verb)
         {
             case KvsOp.Get:
@@ -82,13 +81,13 @@ internal static class TxnKv
     }
 
     /// <summary>Adds an entry to the results without its value, which the client either supplied or did not request.</summary>
-    private static string? Written(DirEntry entry, List<TxnResult> results)
+    private static string? Written(KvRow entry, List<TxnResult> results)
     {
         results.Add(new TxnResult
         {
             Kv = new DirEntry
             {
-                Key = entry.Key,
+                Key = entry.GetKeyArray(),
                 Flags = entry.Flags,
                 LockIndex = entry.LockIndex,
                 Session = entry.Session,

@@ -60,7 +60,7 @@ internal static class SessionWriter
         foreach (byte[] key in KeysHeldBy(edit, session.Id))
         {
             if (session.Behavior == SessionBehaviors.Delete) KvWriter.Delete(edit, index, key);
-            else KvWriter.Release(edit, index, edit.Kv.Get(key)!);
+            else KvWriter.Release(edit, index, edit.Kv.Get(key)!.Value);
             if (delay > TimeSpan.Zero) edit.LockDelays.Add((key, delay));
         }
 

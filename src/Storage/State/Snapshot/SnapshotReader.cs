@@ -12,20 +12,17 @@ internal sealed class SnapshotReader
     private readonly NewerRecords _newer = new();
     private readonly RegistrationGroup _registrations = new();
     private List<KeyValuePair<ulong, ChunkedOperation>> _chunks = [];
-    private readonly ByteMap<DirEntry> _earlier;
+    private readonly KvTableLoader _keys;
 
-    private SnapshotReader(ByteMap<DirEntry> earlier) => _earlier = earlier;
+    private SnapshotReader(KvTable earlier) => _keys = new KvTableLoader(_edit.Kv, earlier);
 
-    /// <param name="earlier">
-    /// The state being replaced. It stays in memory until the restore completes, and on a follower or with a backup most keys are
-    /// unchanged, so those entries are shared instead of duplicated.
-    /// </param>
+    /// <param name="earlier">The state being replaced, with which the result shares unchanged keys.</param>
     /// <exception cref="InvalidDataException">
     /// The stream is damaged or has unsupported records; the message includes the position.
     /// </exception>
     public static RestoredState Read(Stream state, StateTables? earlier = null)
     {
-        var reader = new SnapshotReader(earlier?.Kv ?? ByteMap<DirEntry>.Empty);
+        var reader = new SnapshotReader(earlier?.Kv ?? KvTable.Empty);
         var records = new RecordStream(state);
         reader.ReadHeader(records.ReadObject());
         while (true)
@@ -36,6 +33,7 @@ internal sealed class SnapshotReader
         }
 
         reader.RestoreRegistrations();
+        reader._keys.Flush();
         SavedWriteResults.FinishRestore(reader._edit);
         return new RestoredState(reader._edit.Freeze(), reader._chunks, reader._newer.Skipped);
     }
@@ -54,6 +52,7 @@ internal sealed class SnapshotReader
     private string? ReadRecord(CommandType type, ReadOnlySpan<byte> encoded, long position)
     {
         if (type != CommandType.Register) RestoreRegistrations();
+        if (type != CommandType.Kvs) _keys.Flush();
         if (_newer.Skips(type, encoded)) return null;
         var reader = new MsgPackReader(encoded);
         string? error = null;
@@ -95,13 +94,13 @@ internal sealed class SnapshotReader
             || RegistrationGroup.HasZeroByte(check.CheckId))
         && ServiceWriter.Find(_edit.OpenCatalog(record.PeerName), check.Node, check.ServiceId) is null;
 
-    /// <summary>Restores a key like <see cref="KvCommands.Table"/>, but shares an unchanged entry with the earlier state.</summary>
+    /// <summary>Restores a key like <see cref="KvCommands.Table"/>, but without copying a leaf for each key.</summary>
     private void ReadKey(ref MsgPackReader reader)
     {
         DirEntryView entry = DirEntryCodec.ReadView(ref reader);
         if (reader.Failed) return;
-        DirEntry? earlier = _earlier.Count == 0 ? null : _earlier.Get(entry.Key);
-        KvWriter.Restore(_edit, earlier is not null && entry.IsSame(earlier) ? earlier : entry.ToEntry());
+        _keys.Add(entry);
+        KvWriter.LinkRestored(_edit, entry);
     }
 }
 

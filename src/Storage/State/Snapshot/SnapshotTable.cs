@@ -24,7 +24,7 @@ internal interface ISnapshotTableVisitor
 /// <param name="Name">Returns a row's display name, which is never a secret; null to show the key as text.</param>
 /// <param name="IsSecret">The rows contain secrets or private data.</param>
 internal sealed record SnapshotTable<T>(
-    ISnapshotRecord Record, (string One, string Many) Noun, Func<StateTables, ByteMap<T>> Rows,
+    ISnapshotRecord Record, (string One, string Many) Noun, Func<StateTables, ITable<T>> Rows,
     Action<MsgPackWriter, ReadOnlySpan<byte>, T> Write, Func<ReadOnlySpan<byte>, T, string>? Name = null, bool IsSecret = false)
     : ISnapshotTable
 {

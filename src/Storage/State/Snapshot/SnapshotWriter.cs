@@ -137,7 +137,7 @@ internal sealed class SnapshotWriter(Stream output, CancellationToken cancellati
     {
         public void Visit<T>(SnapshotTable<T> table)
         {
-            foreach (ByteMapEntry<T> row in table.Rows(tables).All())
+            foreach (ByteMapEntry<T> row in table.Rows(tables).Enumerate())
             {
                 MsgPackWriter writer = output.Begin(table.Record.Type);
                 table.Write(writer, row.Key, row.Value);

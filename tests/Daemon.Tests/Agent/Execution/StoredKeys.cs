@@ -44,9 +44,9 @@ internal sealed class StoredKeys
         return new(RpcResult<bool>.Ok(true));
     }
 
-    private ValueTask<RpcResult<DirEntry?>> GetAsync(KeyRequest request)
+    private ValueTask<RpcResult<KvRow?>> GetAsync(KeyRequest request)
     {
         bool known = _values.TryGetValue(Encoding.UTF8.GetString(request.Key.Span), out byte[]? value) && !(LeaderOnly && request.AllowStale);
-        return new(RpcResult<DirEntry?>.Ok(known ? new DirEntry { Key = request.Key.ToArray(), Value = value } : null));
+        return new(RpcResult<KvRow?>.Ok(known ? new DirEntry { Key = request.Key.ToArray(), Value = value } : default(KvRow?)));
     }
 }

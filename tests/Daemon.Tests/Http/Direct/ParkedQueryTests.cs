@@ -109,8 +109,8 @@ public sealed class ParkedQueryTests
         await Task.Run(() =>
         {
             using WorkBatch batch = WorkBatch.Begin();
-            firstCall.Result.SetResult(RpcResult<DirEntry?>.Ok(entry, new QueryMeta(7, TimeSpan.Zero, true)));
-            secondCall.Result.SetResult(RpcResult<DirEntry?>.Ok(value == "same" ? entry : Entry(value), new QueryMeta(index, TimeSpan.Zero, true)));
+            firstCall.Result.SetResult(RpcResult<KvRow?>.Ok(entry, new QueryMeta(7, TimeSpan.Zero, true)));
+            secondCall.Result.SetResult(RpcResult<KvRow?>.Ok(value == "same" ? entry : Entry(value), new QueryMeta(index, TimeSpan.Zero, true)));
         });
 
         Assert.Equal("same", (await ReceiveAsync(first)).Body);
@@ -136,7 +136,7 @@ public sealed class ParkedQueryTests
         {
             using WorkBatch batch = WorkBatch.Begin();
             for (int i = 0; i < results.Length; i++)
-                watches[i].Call.Result.SetResult(RpcResult<DirEntry?>.Ok(results[i], new QueryMeta(7, TimeSpan.Zero, true)));
+                watches[i].Call.Result.SetResult(RpcResult<KvRow?>.Ok(results[i], new QueryMeta(7, TimeSpan.Zero, true)));
         });
 
         for (int i = 0; i < results.Length; i++)
@@ -229,7 +229,7 @@ public sealed class ParkedQueryTests
         });
     });
 
-    private Task<HttpTestServer> StartCountingRendersAsync() => HttpTestServer.StartAsync(routes => routes.Read<KeyRequest, DirEntry?>(
+    private Task<HttpTestServer> StartCountingRendersAsync() => HttpTestServer.StartAsync(routes => routes.Read<KeyRequest, KvRow?>(
         "/v1/kv/", ReadAsync, ReadStyle.Global,
         parse: static (exchange, request) =>
         {
@@ -239,32 +239,32 @@ public sealed class ParkedQueryTests
         render: (response, _, entry) =>
         {
             Interlocked.Increment(ref _renders);
-            return response.BytesAsync("text/plain", entry!.Value);
+            return response.BytesAsync("text/plain", entry!.Value.Value);
         }));
 
-    private ValueTask<RpcResult<DirEntry?>> ReadAsync(KeyRequest request)
+    private ValueTask<RpcResult<KvRow?>> ReadAsync(KeyRequest request)
     {
         var call = new Call(request, new Completion());
         if (request.MinQueryIndex == 0) call.Respond();
         else _calls.Writer.TryWrite(call);
-        return new ValueTask<RpcResult<DirEntry?>>(call.Result, 0);
+        return new ValueTask<RpcResult<KvRow?>>(call.Result, 0);
     }
 
     /// <summary>Yields its result only once, like production RPCs.</summary>
-    private sealed class Completion : IValueTaskSource<RpcResult<DirEntry?>>
+    private sealed class Completion : IValueTaskSource<RpcResult<KvRow?>>
     {
         private readonly TaskCompletionSource _awaited = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        private ManualResetValueTaskSourceCore<RpcResult<DirEntry?>> _core;
+        private ManualResetValueTaskSourceCore<RpcResult<KvRow?>> _core;
 
         public Task Awaited => _awaited.Task;
 
-        public void SetResult(RpcResult<DirEntry?> result) => _core.SetResult(result);
+        public void SetResult(RpcResult<KvRow?> result) => _core.SetResult(result);
 
         public void SetException(Exception exception) => _core.SetException(exception);
 
-        public RpcResult<DirEntry?> GetResult(short token)
+        public RpcResult<KvRow?> GetResult(short token)
         {
-            RpcResult<DirEntry?> result = _core.GetResult(token);
+            RpcResult<KvRow?> result = _core.GetResult(token);
             _core.Reset();
             return result;
         }
@@ -282,8 +282,8 @@ public sealed class ParkedQueryTests
     {
         /// <summary>Completes the RPC, using the request's current key as the value.</summary>
         public void Respond(string? error = null) => Result.SetResult(error is null
-            ? RpcResult<DirEntry?>.Ok(
+            ? RpcResult<KvRow?>.Ok(
                 new DirEntry { Key = Request.Key.ToArray(), Value = Request.Key.ToArray(), ModifyIndex = 7 }, new QueryMeta(7, TimeSpan.Zero, true))
-            : RpcResult<DirEntry?>.Fail(error));
+            : RpcResult<KvRow?>.Fail(error));
     }
 }

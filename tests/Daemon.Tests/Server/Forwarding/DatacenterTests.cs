@@ -121,7 +121,7 @@ public sealed class DatacenterTests : IAsyncLifetime
     {
         int writes = 0;
         var never = new TaskCompletionSource<RpcResult<bool>>();
-        var neverRead = new TaskCompletionSource<RpcResult<DirEntry?>>();
+        var neverRead = new TaskCompletionSource<RpcResult<KvRow?>>();
         var started = new SemaphoreSlim(0);
         TestPort dying = TestPort.Open(new MethodTable()
             .Serve(KvsMethods.Apply, _ =>
@@ -133,7 +133,7 @@ public sealed class DatacenterTests : IAsyncLifetime
             .Serve(KvsMethods.Get, _ =>
             {
                 started.Release();
-                return new ValueTask<RpcResult<DirEntry?>>(neverRead.Task);
+                return new ValueTask<RpcResult<KvRow?>>(neverRead.Task);
             }));
         await _there.PutAsync("/v1/kv/a", "there");
         Reach("dying", dying.Address);

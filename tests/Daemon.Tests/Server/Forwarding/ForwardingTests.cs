@@ -217,10 +217,10 @@ public sealed class ForwardingTests : IAsyncLifetime
         await Until.True(() => _leader.Store.Watches.Sleeping == 0, "the watch ends at the leader");
         using var aborted = new CancellationTokenSource();
         var request = new KeyRequest { Key = "a"u8.ToArray(), MinQueryIndex = index, Cancellation = aborted.Token };
-        ValueTask<RpcResult<DirEntry?>> watch = _follower.Services.CallAsync(KvsMethods.Get, request);
+        ValueTask<RpcResult<KvRow?>> watch = _follower.Services.CallAsync(KvsMethods.Get, request);
         await Until.True(() => _leader.Store.Watches.Sleeping == 1, "the second watch sleeps at the leader");
         await aborted.CancelAsync();
-        RpcResult<DirEntry?> ended = await watch.AsTask().WaitAsync(Until.Deadline);
+        RpcResult<KvRow?> ended = await watch.AsTask().WaitAsync(Until.Deadline);
         Assert.Equal("rpc error making call: context canceled", ended.Error);
         await Until.True(() => _leader.Store.Watches.Sleeping == 0 && _port.InFlight == 0, "the watches are over");
         await _follower.PutAsync("/v1/kv/a", "2");

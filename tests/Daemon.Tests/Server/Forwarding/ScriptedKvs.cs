@@ -19,8 +19,8 @@ internal sealed class ScriptedKvs(Func<int, Task<string?>> handler)
     private async ValueTask<RpcResult<bool>> ApplyAsync(KvsRequest request) =>
         await handler(Interlocked.Increment(ref _calls)) is { } error ? RpcResult<bool>.Fail(error) : RpcResult<bool>.Ok(true);
 
-    private async ValueTask<RpcResult<DirEntry?>> GetAsync(KeyRequest request) =>
+    private async ValueTask<RpcResult<KvRow?>> GetAsync(KeyRequest request) =>
         await handler(Interlocked.Increment(ref _calls)) is { } error
-            ? RpcResult<DirEntry?>.Fail(error)
-            : RpcResult<DirEntry?>.Ok(new DirEntry { Key = [1], Value = [2] }, new QueryMeta(7, 0, KnownLeader: true));
+            ? RpcResult<KvRow?>.Fail(error)
+            : RpcResult<KvRow?>.Ok(new DirEntry { Key = [1], Value = [2] }, new QueryMeta(7, 0, KnownLeader: true));
 }

@@ -15,7 +15,7 @@ public sealed class SharedBlockingQueriesTests : IDisposable
     private readonly FakeTimeProvider _time = new();
     private readonly Channel<SentRpc> _sent = Channel.CreateUnbounded<SentRpc>();
     private readonly TimerWheel _timers;
-    private readonly SharedBlockingQueries<KeyRequest, DirEntry?> _queries;
+    private readonly SharedBlockingQueries<KeyRequest, KvRow?> _queries;
 
     public SharedBlockingQueriesTests()
     {
@@ -28,8 +28,8 @@ public sealed class SharedBlockingQueriesTests : IDisposable
     [Fact]
     public async Task Queries_that_join_receive_a_reply_that_was_requested_after_they_arrived()
     {
-        Task<RpcResult<DirEntry?>> first = Query();
-        Task<RpcResult<DirEntry?>>[] others = [.. Enumerable.Range(0, 100).Select(_ => Query())];
+        Task<RpcResult<KvRow?>> first = Query();
+        Task<RpcResult<KvRow?>>[] others = [.. Enumerable.Range(0, 100).Select(_ => Query())];
         Assert.Equal(1, _sent.Reader.Count);
 
         (await NextAsync()).Reply(index: 8);
@@ -38,7 +38,7 @@ public sealed class SharedBlockingQueriesTests : IDisposable
         Assert.Equal((7UL, TimeSpan.FromMilliseconds(1)), (second.Request.MinQueryIndex, second.Request.MaxQueryTime));
 
         // A query that arrives after the second RPC was sent must not receive its reply.
-        Task<RpcResult<DirEntry?>> late = Query();
+        Task<RpcResult<KvRow?>> late = Query();
         second.Reply(index: 9);
         Assert.All(await Task.WhenAll(others), static result => Assert.Equal(9UL, result.Meta.Index));
         (await NextAsync()).Reply(index: 10);
@@ -50,9 +50,9 @@ public sealed class SharedBlockingQueriesTests : IDisposable
     public async Task A_token_that_is_revoked_before_a_query_joins_gets_no_data()
     {
         _ = Query();
-        Task<RpcResult<DirEntry?>> joined = Query();
+        Task<RpcResult<KvRow?>> joined = Query();
         (await NextAsync()).Reply(index: 8);
-        (await NextAsync()).Result.SetResult(RpcResult<DirEntry?>.Fail("ACL not found"));
+        (await NextAsync()).Result.SetResult(RpcResult<KvRow?>.Fail("ACL not found"));
         Assert.Equal("ACL not found", (await joined).Error);
     }
 
@@ -81,7 +81,7 @@ public sealed class SharedBlockingQueriesTests : IDisposable
     {
         _ = Query();
         _time.Advance(s_wait / 2);
-        Task<RpcResult<DirEntry?>> joined = Query();
+        Task<RpcResult<KvRow?>> joined = Query();
         _time.Advance(s_wait / 2);
         (await NextAsync()).Reply(index: 7);
         (await NextAsync()).Reply(index: 7);
@@ -103,7 +103,7 @@ public sealed class SharedBlockingQueriesTests : IDisposable
     public async Task An_early_reply_with_the_same_index_ends_every_wait()
     {
         _ = Query();
-        Task<RpcResult<DirEntry?>> joined = Query();
+        Task<RpcResult<KvRow?>> joined = Query();
         (await NextAsync()).Reply(index: 7);
         (await NextAsync()).Reply(index: 7);
         Assert.Equal(7UL, (await joined.WaitAsync(Until.Deadline)).Meta.Index);
@@ -112,7 +112,7 @@ public sealed class SharedBlockingQueriesTests : IDisposable
     [Fact]
     public async Task An_exception_reaches_every_query()
     {
-        Task<RpcResult<DirEntry?>>[] queries = [Query(), Query()];
+        Task<RpcResult<KvRow?>>[] queries = [Query(), Query()];
         (await NextAsync()).Result.SetCanceled();
         foreach (Task query in queries) await Assert.ThrowsAnyAsync<OperationCanceledException>(() => query);
     }
@@ -121,8 +121,8 @@ public sealed class SharedBlockingQueriesTests : IDisposable
     public async Task The_RPC_is_cancelled_only_when_its_last_query_has_left()
     {
         using CancellationTokenSource opener = new(), other = new();
-        Task<RpcResult<DirEntry?>> first = Query(request => request.Cancellation = opener.Token);
-        Task<RpcResult<DirEntry?>> second = Query(request => request.Cancellation = other.Token);
+        Task<RpcResult<KvRow?>> first = Query(request => request.Cancellation = opener.Token);
+        Task<RpcResult<KvRow?>> second = Query(request => request.Cancellation = other.Token);
         SentRpc shared = await NextAsync();
 
         await opener.CancelAsync();
@@ -132,8 +132,8 @@ public sealed class SharedBlockingQueriesTests : IDisposable
         Assert.Equal(RpcErrors.Canceled, (await second).Error);
         Assert.True(shared.Request.Cancellation.IsCancellationRequested);
 
-        Task<RpcResult<DirEntry?>> later = Query();
-        shared.Result.SetResult(RpcResult<DirEntry?>.Fail(RpcErrors.Canceled));
+        Task<RpcResult<KvRow?>> later = Query();
+        shared.Result.SetResult(RpcResult<KvRow?>.Fail(RpcErrors.Canceled));
         (await NextAsync()).Reply(index: 8);
         Assert.Equal((8UL, 0), ((await later).Meta.Index, _sent.Reader.Count));
     }
@@ -143,8 +143,8 @@ public sealed class SharedBlockingQueriesTests : IDisposable
     {
         using var opener = new CancellationTokenSource();
         KeyRequest? pooled = null;
-        Task<RpcResult<DirEntry?>> first = Query(request => (pooled = request).Cancellation = opener.Token);
-        Task<RpcResult<DirEntry?>> joined = Query();
+        Task<RpcResult<KvRow?>> first = Query(request => (pooled = request).Cancellation = opener.Token);
+        Task<RpcResult<KvRow?>> joined = Query();
         await opener.CancelAsync();
         await first;
         pooled!.Token = "the next caller's";
@@ -156,14 +156,14 @@ public sealed class SharedBlockingQueriesTests : IDisposable
         Assert.Equal(8UL, (await joined).Meta.Index);
     }
 
-    private Task<RpcResult<DirEntry?>> Query(Action<KeyRequest>? vary = null)
+    private Task<RpcResult<KvRow?>> Query(Action<KeyRequest>? vary = null)
     {
         var request = new KeyRequest { Key = "key"u8.ToArray(), Token = "token", MinQueryIndex = 7 };
         vary?.Invoke(request);
         return _queries.ForwardAsync(request).AsTask();
     }
 
-    private ValueTask<RpcResult<DirEntry?>> Forward(KeyRequest request)
+    private ValueTask<RpcResult<KvRow?>> Forward(KeyRequest request)
     {
         var rpc = new SentRpc(request, new());
         Assert.True(_sent.Writer.TryWrite(rpc));
@@ -172,8 +172,8 @@ public sealed class SharedBlockingQueriesTests : IDisposable
 
     private Task<SentRpc> NextAsync() => _sent.Reader.ReadAsync().AsTask().WaitAsync(Until.Deadline);
 
-    private sealed record SentRpc(KeyRequest Request, TaskCompletionSource<RpcResult<DirEntry?>> Result)
+    private sealed record SentRpc(KeyRequest Request, TaskCompletionSource<RpcResult<KvRow?>> Result)
     {
-        public void Reply(ulong index) => Result.SetResult(RpcResult<DirEntry?>.Ok(null, new QueryMeta(index, 0, KnownLeader: true)));
+        public void Reply(ulong index) => Result.SetResult(RpcResult<KvRow?>.Ok(null, new QueryMeta(index, 0, KnownLeader: true)));
     }
 }

@@ -83,7 +83,7 @@ public sealed class KeyPageTests : IAsyncLifetime
         var random = new Random(4711);
         for (int round = 0; round < 200; round++)
         {
-            foreach (byte[] key in _server.Store.Current.KvList(default, null).Value.Select(static entry => entry.Key).ToArray()) Write(KvsOp.Delete, key);
+            foreach (byte[] key in _server.Store.Current.KvList(default, null).Value.Select(static entry => entry.GetKeyArray()).ToArray()) Write(KvsOp.Delete, key);
             for (int i = random.Next(60); i > 0; i--) Write(KvsOp.Set, RandomKey(random));
             byte[] prefix = random.Next(2) == 0 ? [] : "a/"u8.ToArray();
             var request = new KeyPageRequest { Prefix = prefix, Separator = random.Next(4) == 0 ? default : "/"u8.ToArray(), Limit = random.Next(1, 8) };

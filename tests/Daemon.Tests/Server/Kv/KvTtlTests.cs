@@ -202,7 +202,7 @@ public sealed class KvTtlTests : IAsyncLifetime
     public async Task Renewal_is_not_skipped_as_unchanged()
     {
         await PutAsync("a?ttl=10s");
-        DirEntry stored = State.KvGet("a"u8, null)!;
+        DirEntry stored = State.KvGet("a"u8, null)!.Value.ToEntry();
         var command = new ArrayBufferWriter<byte>();
         CommandCodec.Encode(new KvsRequest { Op = KvsOp.Set, DirEnt = stored }, command);
         Assert.False(UnchangedCommands.TryGetResult(State, command.WrittenSpan, out _));

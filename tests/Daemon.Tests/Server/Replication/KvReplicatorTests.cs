@@ -20,9 +20,9 @@ public sealed class KvReplicatorTests : IAsyncLifetime
     private ReplicationFixture _fixture = null!;
     private KvReplicator _replicator = null!;
 
-    private IReadOnlyList<DirEntry> Copies => _fixture.Secondary.Store.Current.KvList("dst/"u8, null).Value;
+    private IReadOnlyList<KvRow> Copies => _fixture.Secondary.Store.Current.KvList("dst/"u8, null).Value;
 
-    private string Keys => string.Join(' ', Copies.Select(static entry => Encoding.UTF8.GetString(entry.Key.AsSpan("dst/".Length))));
+    private string Keys => string.Join(' ', Copies.Select(static entry => Encoding.UTF8.GetString(entry.Key["dst/".Length..])));
 
     public async Task InitializeAsync()
     {

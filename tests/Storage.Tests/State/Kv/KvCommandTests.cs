@@ -19,7 +19,6 @@ public sealed class KvCommandTests : IDisposable
         DirEntry entry = _fixture.Get("a")!;
         Assert.Equal((1ul, 2ul, 0ul), (entry.CreateIndex, entry.ModifyIndex, entry.Flags));
         Assert.Equal("2", Encoding.UTF8.GetString(entry.Value!));
-        Assert.Equal("2", entry.ModifyIndexText);
         Assert.Equal(2ul, _fixture.State.IndexOf("kvs"));
         Assert.Equal(2ul, _fixture.State.KvTableIndex);
     }
@@ -179,7 +178,7 @@ public sealed class KvCommandTests : IDisposable
         int Walk()
         {
             int found = 0;
-            foreach (DirEntry entry in _fixture.State.KvWalk("key/1"u8, null)) found += entry.Key.Length > 0 ? 1 : 0;
+            foreach (KvRow entry in _fixture.State.KvWalk("key/1"u8, null)) found += entry.Key.Length > 0 ? 1 : 0;
             return found;
         }
     }

@@ -42,7 +42,7 @@ public sealed class KvModelTests
     {
         byte[] bytes = Encoding.UTF8.GetBytes(prefix);
         Assert.Equal(model.IndexOf(prefix), state.KvGet(bytes, null)?.ModifyIndex ?? 0);
-        QueryResult<IReadOnlyList<DirEntry>> list = state.KvList(bytes, null);
+        QueryResult<IReadOnlyList<KvRow>> list = state.KvList(bytes, null);
         Assert.Equal(model.KeysUnder(prefix), list.Value.Select(static e => Encoding.UTF8.GetString(e.Key)));
         Assert.Equal(model.ListIndex(prefix), list.Index);
         Assert.Equal(model.TableIndex, state.KvTableIndex);

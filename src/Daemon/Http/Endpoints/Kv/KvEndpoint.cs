@@ -41,14 +41,14 @@ internal sealed class KvEndpoint
     private static readonly KnownParameters s_deleteParameters = KnownParameters.Forwarded.With("recurse", "cas");
 
     private readonly RpcServices _services;
-    private readonly JsonListCache<DirEntry> _lists;
+    private readonly JsonListCache<KvRow> _lists;
     private readonly JsonListCache<KeyNames> _keyLists;
 
     /// <summary>Gives each large entry one list object, because the JSON of a held result is cached with its list.</summary>
-    private readonly ConditionalWeakTable<DirEntry, DirEntry[]> _singleEntries = [];
+    private readonly ConditionalWeakTable<DirEntry, KvRow[]> _singleEntries = [];
 
-    private readonly ReadRoute<KeyRequest, DirEntry?> _get;
-    private readonly ReadRoute<KeyRequest, IReadOnlyList<DirEntry>> _list;
+    private readonly ReadRoute<KeyRequest, KvRow?> _get;
+    private readonly ReadRoute<KeyRequest, IReadOnlyList<KvRow>> _list;
     private readonly ReadRoute<KeyListRequest, KeyNames> _listKeys;
 
     /// <param name="services">The RPC services that read and write keys.</param>
@@ -58,7 +58,7 @@ internal sealed class KvEndpoint
     {
         _services = services;
         memory ??= new ResponseCacheBudget();
-        _lists = new(memory, KvEntryJson.WriteList, ReferenceEquals);
+        _lists = new(memory, KvEntryJson.WriteList, static (left, right) => left == right);
         _keyLists = new(memory, static (writer, rows) => WriteKeys(writer, rows[0]), KeyNames.ContentComparer.Equals);
         _get = ReadRoute.Create(services.Fetch(KvsMethods.Get), s_style with { Headers = MetaHeaders.None }, render: RenderEntryAsync);
         _list = ReadRoute.Create(lists is null ? services.Fetch(KvsMethods.List) : services.Fetch(lists), s_style, RenderEntriesAsync);
@@ -101,32 +101,32 @@ internal sealed class KvEndpoint
         return exchange.RequireArgument(MissingKey) ? _get.ServeAsync(exchange, request) : default;
     }
 
-    private ValueTask RenderEntryAsync(ReadResponse response, KeyRequest request, DirEntry? entry)
+    private ValueTask RenderEntryAsync(ReadResponse response, KeyRequest request, KvRow? found)
     {
-        if (entry is null) return response.WithMeta().NotFoundAsync();
-        response.WithMeta(entry.ModifyIndexText);
+        if (found is not { } entry) return response.WithMeta().NotFoundAsync();
+        response.WithMeta(IndexText.Format(entry.ModifyIndex));
         if (response.Query.Has("raw"))
         {
             return response.WithHeader(HeaderNames.XContentTypeOptions, "nosniff").WithHeader(HeaderNames.ContentSecurityPolicy, "sandbox")
                 .BytesAsync(RawContentType, entry.Value);
         }
 
-        // Base64 is about as fast as a copy, so only the compressed form is worth caching.
+        // Base64 is about as fast as a copy, so only the compressed form is worth caching. A value of this size is never packed.
         if (entry.Value is { Length: >= KvsMethods.HeldValueMin } value && response.Compresses(value.Length)
             && response.Meta.Origin != ResultOrigin.Remote)
         {
-            return _lists.SendAsync(response, response.Path, _singleEntries.GetValue(entry, static row => [row]));
+            return _lists.SendAsync(response, response.Path, _singleEntries.GetValue(entry.ToEntry(), static row => [row]));
         }
 
         if (response.IsPretty || !KvEntryJson.IsDirect(entry))
-            return response.JsonAsync<IReadOnlyList<DirEntry>>([entry], KvEntryJson.WriteList);
+            return response.JsonAsync<IReadOnlyList<KvRow>>([entry], KvEntryJson.WriteList);
         int length = KvEntryJson.Length(entry);
         KvEntryJson.Write(entry, response.BeginBody(length, HttpExchange.JsonContentType, out IBufferWriter<byte> output));
         output.Advance(length);
         return default;
     }
 
-    private ValueTask RenderEntriesAsync(ReadResponse response, KeyRequest request, IReadOnlyList<DirEntry> entries)
+    private ValueTask RenderEntriesAsync(ReadResponse response, KeyRequest request, IReadOnlyList<KvRow> entries)
     {
         if (entries.Count == 0) return response.NotFoundAsync();
         if (response.Meta.Origin == ResultOrigin.Held || IsLarge(entries)) return _lists.SendAsync(response, response.Path, entries);
@@ -137,10 +137,10 @@ internal sealed class KvEndpoint
         return default;
     }
 
-    private static bool IsLarge(IReadOnlyList<DirEntry> entries)
+    private static bool IsLarge(IReadOnlyList<KvRow> entries)
     {
         long bytes = 0;
-        for (int i = 0; i < entries.Count && bytes < LargeListBytes; i++) bytes += EntryBytes + (entries[i].Value?.Length ?? 0);
+        for (int i = 0; i < entries.Count && bytes < LargeListBytes; i++) bytes += EntryBytes + entries[i].Value.Length;
         return bytes >= LargeListBytes;
     }
 

@@ -21,10 +21,10 @@ internal static class KvEntryJson
         [.. Enumerable.Range(0x20, 0x5f).Select(static c => (byte)c).Except("\"\\<>&"u8.ToArray())]);
 
     /// <summary>Returns true if the entry can be written directly: it has no TTL and needs no escaping.</summary>
-    public static bool IsDirect(DirEntry entry) =>
-        entry.Expiry is null && (entry.Value?.Length ?? 0) <= MaxDirectValue && !entry.Key.AsSpan().ContainsAnyExcept(Plain);
+    public static bool IsDirect(KvRow entry) =>
+        entry.Expiry is null && entry.Value.Length <= MaxDirectValue && !entry.Key.ContainsAnyExcept(Plain);
 
-    public static int Length(DirEntry entry)
+    public static int Length(KvRow entry)
     {
         int value = entry.Value is { Length: > 0 } bytes ? Base64.GetMaxEncodedToUtf8Length(bytes.Length) + 2 : "null".Length;
         int session = entry.Session.Length == 0 ? 0 : ",\"Session\":\"\""u8.Length + Encoding.UTF8.GetByteCount(entry.Session);
@@ -34,7 +34,7 @@ internal static class KvEntryJson
     }
 
     /// <summary>Computes the length of a list that is not empty. Returns false if an entry cannot be written directly.</summary>
-    public static bool TryMeasure(IReadOnlyList<DirEntry> entries, out int length)
+    public static bool TryMeasure(IReadOnlyList<KvRow> entries, out int length)
     {
         // The length of an entry includes two brackets. In a list, one separator precedes each entry and one bracket ends the list.
         length = 1;
@@ -48,7 +48,7 @@ internal static class KvEntryJson
     }
 
     /// <summary>Encodes the entry as a list, into a span of exactly <see cref="Length"/> bytes.</summary>
-    public static void Write(DirEntry entry, Span<byte> output)
+    public static void Write(KvRow entry, Span<byte> output)
     {
         var writer = new Cursor(output);
         writer.Append("["u8);
@@ -57,7 +57,7 @@ internal static class KvEntryJson
     }
 
     /// <summary>Encodes the entries into a span of exactly the length that <see cref="TryMeasure"/> returned.</summary>
-    public static void Write(IReadOnlyList<DirEntry> entries, Span<byte> output)
+    public static void Write(IReadOnlyList<KvRow> entries, Span<byte> output)
     {
         var writer = new Cursor(output);
         for (int i = 0; i < entries.Count; i++)
@@ -70,13 +70,13 @@ internal static class KvEntryJson
     }
 
     /// <summary>Writes a list of any length and content. Its short entries are encoded directly, unless the output is indented.</summary>
-    public static void WriteList(Utf8JsonWriter writer, IReadOnlyList<DirEntry> entries)
+    public static void WriteList(Utf8JsonWriter writer, IReadOnlyList<KvRow> entries)
     {
         Span<byte> scratch = stackalloc byte[ShortEntryBytes];
         writer.WriteStartArray();
         for (int i = 0; i < entries.Count; i++)
         {
-            DirEntry entry = entries[i];
+            KvRow entry = entries[i];
             if (!writer.Options.Indented && IsDirect(entry) && Length(entry) is <= ShortEntryBytes and int length)
             {
                 Write(entry, scratch[..length]);
@@ -92,7 +92,7 @@ internal static class KvEntryJson
         writer.WriteEndArray();
     }
 
-    private static void WriteObject(ref Cursor writer, DirEntry entry)
+    private static void WriteObject(ref Cursor writer, KvRow entry)
     {
         writer.Append("{\"LockIndex\":"u8);
         writer.Append(entry.LockIndex);

@@ -74,7 +74,7 @@ internal sealed class KvHistoryEndpoint(RpcServices services)
         return request.Recurse || exchange.RequireArgument(MissingKey);
     }
 
-    private async ValueTask ReadAtAsync(HttpExchange exchange, ReadRoute<KvHistoryQuery, IReadOnlyList<DirEntry>> entries)
+    private async ValueTask ReadAtAsync(HttpExchange exchange, ReadRoute<KvHistoryQuery, IReadOnlyList<KvRow>> entries)
     {
         var query = new KvHistoryQuery();
         if (!entries.TryParse(exchange, query)) return;

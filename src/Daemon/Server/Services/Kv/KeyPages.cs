@@ -76,7 +76,7 @@ internal static class KeyPages
             while (from is not null && from.AsSpan().StartsWith(prefix))
             {
                 byte[]? skipped = null;
-                foreach (DirEntry entry in state.KvWalkFrom(prefix, from))
+                foreach (KvRow entry in state.KvWalkFrom(prefix, from))
                 {
                     if (IsOver()) return new KeyPage(_keys, _last);
                     if (!authorizer.ReadsKeys && !authorizer.MayReadKey(entry.Key))
@@ -85,9 +85,9 @@ internal static class KeyPages
                         continue;
                     }
 
-                    _last = entry.Key;
+                    _last = entry.GetKeyArray();
                     if (!Matches(entry)) continue;
-                    _last = Cut(entry.Key);
+                    _last = Cut(_last);
                     _keys.Add(_last);
                     if (!IsFolder(_last.Span)) continue;
                     // Skip the folder's contents by seeking to the first key after it.
@@ -119,12 +119,12 @@ internal static class KeyPages
             return at < 0 ? key : key[..(request.Prefix.Length + at + separator.Length)];
         }
 
-        private bool Matches(DirEntry entry)
+        private bool Matches(KvRow entry)
         {
             ReadOnlySpan<byte> text = request.Contains.Span;
             return text.IsEmpty
-                || Contains(entry.Key.AsSpan(request.Prefix.Length), text)
-                || (request.InValues && entry.Value is { } value && Contains(value, text));
+                || Contains(entry.Key[request.Prefix.Length..], text)
+                || (request.InValues && Contains(entry.Value, text));
         }
 
         /// <summary>

@@ -38,10 +38,10 @@ internal sealed class KvChangeReader(KvChangesRequest request, ResolvedToken cal
 
     protected override KvChangeSet ReadContents(ClusterState state, ulong index)
     {
-        var entries = new List<DirEntry>();
+        var entries = new List<KvRow>();
         if (_selector.IsPrefix)
         {
-            foreach (DirEntry entry in state.KvWalk(_selector.Key, watches: null))
+            foreach (KvRow entry in state.KvWalk(_selector.Key, watches: null))
                 if (IsReadable(entry.Key)) entries.Add(entry);
         }
         else if (state.KvGet(_selector.Key, watches: null) is { } single)
@@ -49,7 +49,7 @@ internal sealed class KvChangeReader(KvChangesRequest request, ResolvedToken cal
             entries.Add(single);
         }
 
-        return new() { Index = index, View = View, Resync = true, Entries = entries };
+        return new() { Index = index, View = View, Resync = true, Entries = KvRow.Detach(entries) };
     }
 
     protected override KvChangeSet CreateEmpty(ClusterState state, string view, bool isBehind) =>
@@ -77,7 +77,7 @@ internal sealed class KvChangeReader(KvChangesRequest request, ResolvedToken cal
         return commits;
     }
 
-    private bool IsReadable(byte[] key)
+    private bool IsReadable(ReadOnlySpan<byte> key)
     {
         if (_filter is null || _filter.MayReadKey(key)) return true;
         HasHidden = true;

@@ -80,12 +80,12 @@ internal sealed class KvHistoryService(IServerContext server, BlockingQuery quer
             : history.FindIndexAt(time, now, position.IsDuration, out index);
     }
 
-    private ValueTask<RpcResult<IReadOnlyList<DirEntry>>> ReadAtAsync(KvHistoryQuery request, ResolvedToken caller)
+    private ValueTask<RpcResult<IReadOnlyList<KvRow>>> ReadAtAsync(KvHistoryQuery request, ResolvedToken caller)
     {
-        if (CheckReached(request.At) is { } future) return new(RpcResult<IReadOnlyList<DirEntry>>.Fail(future));
-        return QueryAsync<IReadOnlyList<DirEntry>>(request, caller, history =>
-            history.ReadAt(request.At, out IReadOnlyList<DirEntry> entries) is { } error
-                ? QueryOutcome<IReadOnlyList<DirEntry>>.Fail(error) : new QueryOutcome<IReadOnlyList<DirEntry>>(history.Index, entries));
+        if (CheckReached(request.At) is { } future) return new(RpcResult<IReadOnlyList<KvRow>>.Fail(future));
+        return QueryAsync<IReadOnlyList<KvRow>>(request, caller, history =>
+            history.ReadAt(request.At, out IReadOnlyList<KvRow> entries) is { } error
+                ? QueryOutcome<IReadOnlyList<KvRow>>.Fail(error) : new QueryOutcome<IReadOnlyList<KvRow>>(history.Index, entries));
     }
 
     /// <summary>Runs a read on the part of a history that the caller may see, under the rules for reading current keys.</summary>

@@ -22,7 +22,7 @@ internal static class KvKeys
         hasHidden = false;
         ulong latest = 0;
         var names = new KeyNames();
-        foreach (DirEntry entry in state.KvWalk(prefix, watches))
+        foreach (KvRow entry in state.KvWalk(prefix, watches))
         {
             latest = Math.Max(latest, entry.ModifyIndex);
             ReadOnlySpan<byte> key = entry.Key;

@@ -40,8 +40,9 @@ internal sealed class KvListChangeReader(KvListChangesRequest request, ResolvedT
     /// </summary>
     protected override KvListChanges ReadContents(ClusterState state, ulong index)
     {
-        QueryResult<IReadOnlyList<DirEntry>> all = state.KvList(_prefix.Key, watches: null);
-        IReadOnlyList<DirEntry> readable = _filter is null ? all.Value : [.. all.Value.Where(entry => _filter.MayReadKey(entry.Key))];
+        QueryResult<IReadOnlyList<KvRow>> all = state.KvList(_prefix.Key, watches: null);
+        IReadOnlyList<KvRow> readable =
+            _filter is null ? all.Value : KvRow.Detach([.. all.Value.Where(entry => _filter.MayReadKey(entry.Key))]);
         bool isHeld = readable.All(entry => entry.ModifyIndex <= Position) && KvListDigest.Compute(readable) == _digest;
         KvListChanges reply = CreateReply(state, all.Index) with { Index = index };
         return isHeld ? reply with { Revalidated = true } : reply with { Resync = true, Entries = readable };
@@ -63,7 +64,7 @@ internal sealed class KvListChangeReader(KvListChangesRequest request, ResolvedT
     private bool HasUnreadableKey(ClusterState state)
     {
         if (_filter is null) return false;
-        foreach (DirEntry entry in state.KvWalk(_prefix.Key, watches: null))
+        foreach (KvRow entry in state.KvWalk(_prefix.Key, watches: null))
             if (!_filter.MayReadKey(entry.Key)) return true;
         return false;
     }

@@ -53,21 +53,21 @@ internal sealed class KvsService(IServerContext server, BlockingQuery queries, C
     private static RpcResult<bool> ToReply(in ProposalResult result) =>
         ProposalError.Describe(result) is { } error ? RpcResult<bool>.Fail(ApplyPrefix + error) : RpcResult<bool>.Ok(result.Value is true);
 
-    private ValueTask<RpcResult<DirEntry?>> GetAsync(KeyRequest request) =>
+    private ValueTask<RpcResult<KvRow?>> GetAsync(KeyRequest request) =>
         queries.RunAsync(request, request, Get, BlockingQuery.AlwaysShort);
 
-    private ValueTask<RpcResult<IReadOnlyList<DirEntry>>> ListAsync(KeyRequest request, ResolvedToken caller)
+    private ValueTask<RpcResult<IReadOnlyList<KvRow>>> ListAsync(KeyRequest request, ResolvedToken caller)
     {
-        if (AuthorizeList(server, caller, request.Key) is { } rejection) return new(RpcResult<IReadOnlyList<DirEntry>>.Fail(rejection));
+        if (AuthorizeList(server, caller, request.Key) is { } rejection) return new(RpcResult<IReadOnlyList<KvRow>>.Fail(rejection));
         return queries.RunAsync(
             request,
             (Request: request, Authorizer: caller.Authorizer, IsReported: !caller.IsAnonymous),
             static (state, a, watches) =>
             {
-                QueryResult<IReadOnlyList<DirEntry>> found = state.KvList(a.Request.Key.Span, watches);
-                IReadOnlyList<DirEntry> shown = a.Authorizer.ReadsKeysBelow(a.Request.Key.Span)
-                    ? found.Value : [.. found.Value.Where(entry => a.Authorizer.MayReadKey(entry.Key))];
-                return new QueryOutcome<IReadOnlyList<DirEntry>>(found.Index, Unset.IfEmpty(shown))
+                QueryResult<IReadOnlyList<KvRow>> found = state.KvList(a.Request.Key.Span, watches);
+                IReadOnlyList<KvRow> shown = a.Authorizer.ReadsKeysBelow(a.Request.Key.Span)
+                    ? found.Value : KvRow.Detach([.. found.Value.Where(entry => a.Authorizer.MayReadKey(entry.Key))]);
+                return new QueryOutcome<IReadOnlyList<KvRow>>(found.Index, Unset.IfEmpty(shown))
                 {
                     FilteredByAcls = a.IsReported && shown.Count < found.Value.Count,
                 };
@@ -112,11 +112,10 @@ internal sealed class KvsService(IServerContext server, BlockingQuery queries, C
     internal static bool IsDelayed(StateStore store, string op, DirEntry entry) =>
         op == KvsOp.Lock && store.KvLockDelay(entry.Key) > TimeSpan.Zero;
 
-    private static QueryOutcome<DirEntry?> Get(ClusterState state, KeyRequest request, WatchSet? watches)
+    private static QueryOutcome<KvRow?> Get(ClusterState state, KeyRequest request, WatchSet? watches)
     {
-        DirEntry? entry = state.KvGet(request.Key.Span, watches);
-        return entry is null
-            ? new QueryOutcome<DirEntry?>(state.KvTableIndex, null, NotFound: true)
-            : new QueryOutcome<DirEntry?>(entry.ModifyIndex, entry);
+        return state.KvGet(request.Key.Span, watches) is not { } entry
+            ? new QueryOutcome<KvRow?>(state.KvTableIndex, null, NotFound: true)
+            : new QueryOutcome<KvRow?>(entry.ModifyIndex, entry);
     }
 }
