@@ -40,6 +40,29 @@ public sealed class BenchCommandTests
         Assert.EndsWith($"lower -connections to {allowed}\n", run.Error, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(64, 512, 6400)]
+    [InlineData(1000, 512, 10_000)]
+    [InlineData(10_000, 0, 10_000)]
+    [InlineData(4, 512 << 10, 4)]
+    [InlineData(10_000, 512 << 10, 31)]
+    public void Test_keys_fit_their_limit(int connections, int valueSize, int keys) =>
+        Assert.Equal(keys, KeySpace.Fit(connections, valueSize).Keys);
+
+    [Fact]
+    public async Task Large_values_are_written_to_fewer_keys_with_a_warning()
+    {
+        using var agent = new StubAgent { Otherwise = (200, "[]") };
+
+        CliRun run = await agent.Run("bench", "-work=put", "-value-size=524288", "-connections=4", "-duration=300ms");
+
+        Assert.Contains("the run rewrites 4 keys instead of 100 per connection", run.Error, StringComparison.Ordinal);
+        string[] writes = [.. agent.Requests.Select(static request => request.Split('?')[0])
+            .Where(static request => request.Split('/') is ["PUT ", "v1", "kv", _, _, _])];
+        Assert.NotEmpty(writes);
+        Assert.All(writes, static write => Assert.Matches("/[0-3]/00$", write));
+    }
+
     [Fact]
     public async Task Error_responses_are_reported_and_fail_the_command()
     {

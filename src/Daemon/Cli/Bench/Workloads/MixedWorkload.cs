@@ -16,7 +16,7 @@ internal sealed class MixedWorkload(BenchTarget target, BenchData data) : Reques
 
     protected override async Task CreateDataAsync()
     {
-        await Requests.WriteFirstKeyAsync();
+        await Requests.PrepareKeyWritesAsync();
         await Requests.RegisterInstancesAsync();
     }
 

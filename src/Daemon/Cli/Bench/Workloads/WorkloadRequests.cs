@@ -13,6 +13,8 @@ internal sealed class WorkloadRequests(BenchTarget target, BenchData data)
     /// <summary>The service that is looked up.</summary>
     public string Service => data.Name + "-web";
 
+    private KeySpace Keys => KeySpace.Fit(target.Flags.Connections, target.Flags.ValueSize);
+
     public string GetNode(int number) => $"{data.Name}-node-{number}";
 
     /// <summary>Returns an address from 198.18.0.0/15, which is reserved for benchmarks.</summary>
@@ -38,11 +40,26 @@ internal sealed class WorkloadRequests(BenchTarget target, BenchData data)
     public byte[] EncodeKeyWrite(int connection, string key, QueryText query, byte[] value) =>
         target.Client.RequestBytes(HttpMethod.Put, BenchTarget.GetKeyPath($"{data.Folder}{connection}/{key}"), query, value);
 
-    /// <summary>Cycles through 100 keys. Each write changes the flags, because a no-op write may bypass the Raft log.</summary>
+    /// <summary>Checks that the agent accepts the values of <see cref="CreateKeyWrites"/>, and warns if they need fewer keys.</summary>
+    public Task PrepareKeyWritesAsync()
+    {
+        if (Keys.IsReduced)
+        {
+            target.Warn($"the test keys are limited to {KeySpace.BytesMax >> 20} MiB of each server's memory, "
+                + $"so the run rewrites {Keys.Keys:N0} keys instead of 100 per connection");
+        }
+
+        return WriteFirstKeyAsync();
+    }
+
+    /// <summary>Cycles through a folder's keys. Each write changes the flags, because a no-op write may bypass the Raft log.</summary>
     public CountingRequest CreateKeyWrites(int connection)
     {
         byte[] value = CreateValue();
-        return new(digits => EncodeKeyWrite(connection, digits[..2], new QueryText().Add("flags", "1" + digits[2..]), value));
+        (int folders, int count) = Keys;
+        return new(digits => EncodeKeyWrite(
+            connection % folders, digits[..count].PadRight(KeySpace.DigitsMax, '0'), new QueryText().Add("flags", "1" + digits[count..]),
+            value));
     }
 
     /// <summary>Changes an instance of another service than <see cref="Service"/>, on another node.</summary>
