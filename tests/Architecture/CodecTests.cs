@@ -38,6 +38,7 @@ public sealed class CodecTests
         ["src/Daemon/Rpc/Kv/KeyRequestReader.cs"] = "reads keys in place, into objects that served before",
         ["src/Daemon/Rpc/Encoding/ReplyForm.cs"] = "the forms that all replies have",
         ["src/Daemon/Rpc/Catalog/ServiceTagsCodec.cs"] = "a map that is a list here",
+        ["src/Daemon/Cache/DecodedSize.cs"] = "estimates the memory of replies of any kind",
         ["src/Daemon/Cli/Snapshot/SnapshotStatistics.cs"] = "counts records that it does not read",
     };
 

@@ -17,8 +17,6 @@ internal sealed partial class RaftCore
     /// <summary>Maximum number of entries cached for lagging peers; covers a few seconds of lag caused by a slow disk.</summary>
     private const int MaxCachedEntries = 16384;
 
-    private const long MaxCachedBytes = 32 << 20;
-
     private readonly RaftCoreSettings _settings;
     private readonly RaftOutput _output;
     private readonly SeededRandom _random;
@@ -235,7 +233,7 @@ internal sealed partial class RaftCore
         ulong everywhere = _handedOut;
         foreach (Peer peer in _peers) everywhere = Math.Min(everywhere, peer.MatchIndex);
         _log.Release(everywhere, maxCount: 0, maxBytes: 0);
-        _log.Release(_handedOut, MaxCachedEntries, MaxCachedBytes);
+        _log.Release(_handedOut, MaxCachedEntries, _settings.MaxCachedBytes);
     }
 
     private void CommitUpTo(TimeSpan now, ulong index)

@@ -15,8 +15,13 @@ internal sealed record RaftCoreSettings(
     ulong Seed,
     DateTime Epoch)
 {
+    public const long DefaultCachedBytes = 32 << 20;
+
     /// <inheritdoc cref="RaftOptions.IsReadReplica"/>
     public bool IsReadReplica { get; init; }
+
+    /// <inheritdoc cref="RaftOptions.MaxCachedBytes"/>
+    public long MaxCachedBytes { get; init; } = DefaultCachedBytes;
 }
 
 /// <summary>The state that a server recovers from disk at startup.</summary>

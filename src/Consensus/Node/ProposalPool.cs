@@ -1,14 +1,16 @@
+using Consul.Fast.Net.Tasks;
+
 namespace Consul.Fast.Consensus.Node;
 
 /// <summary>A pool of reusable proposals, and the gate that limits them. Thread safe.</summary>
-internal sealed class ProposalPool(ProposalGate gate)
+internal sealed class ProposalPool(CapacityGate gate)
 {
     private const int MaxRetained = 1024;
 
     private readonly Lock _lock = new();
     private readonly Stack<Proposal> _free = new();
 
-    public ProposalGate Gate => gate;
+    public CapacityGate Gate => gate;
 
     public Proposal Rent()
     {

@@ -1,6 +1,7 @@
 using Consul.Fast.Consensus.Core;
 using Consul.Fast.Consensus.Transport;
 using Consul.Fast.Net;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Net.Timers;
 using Microsoft.Extensions.Logging;
 
@@ -90,7 +91,7 @@ public sealed class RaftNode : IConsensus, IAsyncDisposable
         _epoch = time.GetUtcNow();
         _started = time.GetTimestamp();
         _statusPublisher = new StatusPublisher(_started, time.TimestampFrequency);
-        _pool = new ProposalPool(new ProposalGate(options.MaxPendingProposals, options.MaxPendingBytes, options.EnqueueTimeout, time));
+        _pool = new ProposalPool(new CapacityGate(options.MaxPendingProposals, options.MaxPendingBytes, options.EnqueueTimeout, time));
         _notifier = new LeadershipNotifier(logger, isLeader => LeadershipChanged?.Invoke(isLeader));
         _metrics = new RaftMetrics(options.Metrics);
         _apply = new ApplyLoop(machine, log, _statusPublisher, _metrics, logger, OnFailed);
@@ -152,7 +153,8 @@ public sealed class RaftNode : IConsensus, IAsyncDisposable
         RaftOutput output = new();
         RaftCoreSettings settings = new(
             _options.ServerId, _options.ServerAddress, _options.Timings, _options.MaxAppendEntries, _options.Seed, _epoch.UtcDateTime);
-        RaftCore core = new(settings with { IsReadReplica = _options.IsReadReplica }, state, output);
+        settings = settings with { IsReadReplica = _options.IsReadReplica, MaxCachedBytes = _options.MaxCachedBytes };
+        RaftCore core = new(settings, state, output);
         _writer = new LogWriter(_log, _metrics, _logger, settled => _loop!.PostInline(settled));
         _installer = new SnapshotInstaller(_apply, _snapshots, _snapshotLock, _metrics, _logger, installed => _loop!.Post(installed));
         RaftLoopParts parts = new(_writer, _apply, _installer, _transport, _notifier, _statusPublisher, _time, _metrics, _logger, OnFailed);

@@ -107,7 +107,8 @@ internal sealed class CachedReply<TRequest, TReply> : CacheEntry
         bool isRejected = reply.Error is { } error && RpcErrors.IsAclDenied(error);
         bool isRemoved = reply.Error is not null && _type.IsDeleted(reply.Error);
         bool notModified = reply.Error is null && reply.Meta.NotModified;
-        long bytes = reply.Error is null && !notModified ? EncodedSize.Measure(_type.Method, reply) : 0;
+        long bytes = reply.Error is null && !notModified
+            ? CacheLimits.EntryBytes + DecodedSize.Estimate(_type.Method.WriteReply, reply) : 0;
         double chance = Random.Shared.NextDouble();
         TaskCompletionSource<FetchEnd> ended;
         FetchEnd end;

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.IO.Hashing;
 using System.Runtime.CompilerServices;
+using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Net.MsgPack;
 using Consul.Fast.Net.Tasks;
@@ -12,13 +13,11 @@ namespace Consul.Fast.Daemon.Client;
 /// reach a caller only if that server's reply lists them. The choice of the version to offer therefore affects only the size of the reply.
 /// Thread safe.
 /// </summary>
-/// <param name="limit">Bounds the encoded size of the held rows, in bytes.</param>
-internal sealed class HeldResults(TimeProvider time, long limit = HeldResults.DefaultLimit)
+/// <param name="limit">Bounds the encoded size of the held rows, in bytes; null for the memory budget's share.</param>
+internal sealed class HeldResults(TimeProvider time, long? limit = null)
 {
     /// <summary>The number of ordinary reads that follow a reply without a patch, such as any reply from a Consul server.</summary>
     internal const int BackoffReads = 16;
-
-    private const long DefaultLimit = 16 * 1024 * 1024;
 
     /// <summary>The memory of a held version without its rows.</summary>
     private const int EntryBytes = 512;
@@ -32,7 +31,7 @@ internal sealed class HeldResults(TimeProvider time, long limit = HeldResults.De
     [ThreadStatic]
     private static ArrayBufferWriter<byte>? _scratch;
 
-    private readonly ExpiringTable<string, object> _rowsByVersion = new(limit, time);
+    private readonly ExpiringTable<string, object> _rowsByVersion = new(limit ?? MemoryBudget.Process.HeldResultBytes, time);
     private readonly ExpiringTable<QueryKey, Query> _queries = new(QueriesMax * QueryBytes, time);
 
     /// <summary>The hashes of the targets whose last result was large. A collision or a race only selects the costlier read.</summary>

@@ -1,4 +1,5 @@
 using Consul.Fast.Consensus;
+using Consul.Fast.Daemon.Config.Runtime;
 
 namespace Consul.Fast.Daemon.Config;
 
@@ -12,6 +13,8 @@ internal static class RaftSettings
         IsReadReplica = config.Server.ReadReplica,
         Timings = config.Node.DevMode ? RaftTimings.Development : RaftTimings.ForMultiplier(config.Raft.Multiplier),
         Snapshots = Snapshots(config),
+        MaxPendingBytes = MemoryBudget.Process.PendingWriteBytes,
+        MaxCachedBytes = MemoryBudget.Process.RaftLogCacheBytes,
         PeersDirectory = config.Node.DevMode || config.Node.DataDir.Length == 0 ? null : Path.Combine(config.Node.DataDir, "raft"),
     };
 

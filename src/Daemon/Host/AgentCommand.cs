@@ -8,10 +8,12 @@ using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Daemon.Config.Image;
 using Consul.Fast.Daemon.Config.Origins;
+using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Config.Sources;
 using Consul.Fast.Daemon.Telemetry;
 using Consul.Fast.Daemon.Telemetry.Logging;
 using Consul.Fast.Daemon.Telemetry.Metrics;
+using Consul.Fast.Net.Buffers;
 using Consul.Fast.Net.Platform;
 using Microsoft.Extensions.Logging;
 
@@ -104,6 +106,7 @@ internal sealed class AgentCommand : ICommand
         StartupWarnings.LogForSources(loaded, logger);
         if (loaded.Config.Node.StopOnStdinClose) StdinWatcher.Start(logger);
         StartupWarnings.LogForHost(loaded.Config, logger);
+        BufferPool.Shared.RetainedBytesMax = MemoryBudget.Process.FreeBufferBytes;
         AgentConfig config = Prepare(loaded.Config);
         string hostName = environment.HostName();
         await using var sinks = new MetricSinks(config.Telemetry, hostName, logger);

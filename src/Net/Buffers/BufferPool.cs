@@ -43,6 +43,9 @@ public sealed class BufferPool(TimeProvider time, long retainedBytesMax = Buffer
     /// <summary>The total size of the free large arrays that have not been released.</summary>
     public long RetainedBytes { get; private set; }
 
+    /// <summary>The limit of <see cref="RetainedBytes"/> for the arrays that are returned from now on.</summary>
+    public long RetainedBytesMax { get; set; } = retainedBytesMax;
+
     public override byte[] Rent(int minimumLength)
     {
         if (minimumLength <= SmallMax) return ArrayPool<byte>.Shared.Rent(minimumLength);
@@ -80,7 +83,7 @@ public sealed class BufferPool(TimeProvider time, long retainedBytesMax = Buffer
         if (!BitOperations.IsPow2(array.Length)) return;
         lock (_gate)
         {
-            if (RetainedBytes + array.Length > retainedBytesMax) return;
+            if (RetainedBytes + array.Length > RetainedBytesMax) return;
             RetainedBytes += array.Length;
             (_free[BitOperations.Log2((uint)array.Length)] ??= new SizeClass()).Push(array);
             if (!_isTrimming) ScheduleTrim();

@@ -205,7 +205,7 @@ public sealed class AgentCacheTests : IDisposable
     }
 
     [Fact]
-    public async Task Waiters_of_an_evicted_entry_move_to_its_replacement()
+    public async Task Entry_with_a_waiter_stays_above_the_size_limit()
     {
         Task<CacheResult<IReadOnlyList<ServiceTags>>> first = GetAsync(Request());
         (await _catalog.NextAsync()).Respond(5, "web");
@@ -216,8 +216,8 @@ public sealed class AgentCacheTests : IDisposable
         Task<CacheResult<IReadOnlyList<ServiceTags>>> other = GetAsync(Request(token: "other"));
         (await _catalog.NextAsync()).Respond(5, "db");
         Assert.Equal("db", Assert.Single((await other.WaitAsync(Timeout)).Result.Value).Service);
-        Assert.True(old.Request.Cancellation.IsCancellationRequested);
-        (await _catalog.NextAsync()).Respond(6, "new");
+        Assert.False(old.Request.Cancellation.IsCancellationRequested);
+        old.Respond(6, "new");
         Assert.Equal("new", Assert.Single((await waiting.WaitAsync(Timeout)).Result.Value).Service);
     }
 

@@ -202,6 +202,27 @@ public sealed class ServiceViewTests : IDisposable
     }
 
     [Fact]
+    public void Views_without_waiters_are_evicted_by_size()
+    {
+        const int Limit = 1 << 20;
+        using var views = new ServiceViews(
+            _feed, DeliveryAuthorizer.Open, Caches.Contacts(), "dc1", _time, NullLogger.Instance, idleBytesMax: Limit);
+        CheckServiceNode[] instances = [.. Enumerable.Range(0, 100).Select(static i => ServiceEventsTests.Instance($"n{i}", "web", 1))];
+        List<ServiceView> opened = [];
+        for (int i = 0; i < 50; i++)
+        {
+            _time.Advance(s_step);
+            opened.Add(views.Open(new ServiceSpecificRequest { ServiceName = $"s{i}" }, caller: null, out _));
+            opened[i].Replace(5, instances);
+        }
+
+        long each = opened[0].Bytes;
+        Assert.InRange(each, 50_000, 200_000);
+        Assert.InRange(views.Count * each, Limit - each, Limit + each);
+        Assert.DoesNotContain(opened.TakeLast(views.Count), static view => view.IsEnded);
+    }
+
+    [Fact]
     public void Backoff_grows_to_a_minute()
     {
         int[] failures = [1, 2, 3, 4, 9, 10, 11, 99];

@@ -15,7 +15,7 @@ internal sealed class KvListClient : IDisposable
 {
     private readonly RpcServices _server;
 
-    public KvListClient(RpcServices server, long limit = KvListings.DefaultLimit)
+    public KvListClient(RpcServices server, long? limit = null)
     {
         _server = server;
         Services = new MethodTable().Serve(KvsMethods.ListChanges, SendChangesAsync).Serve(KvsMethods.List, SendListAsync).AsServices();

@@ -41,7 +41,8 @@ public sealed class JsonListCacheTests
     public async Task Response_above_the_budget_is_sent_but_not_cached(bool isHeld)
     {
         ResultOrigin origin = isHeld ? ResultOrigin.Held : ResultOrigin.Local;
-        await using HttpTestServer server = await StartAsync(origin, new ResponseCacheBudget(limit: 1_000_000));
+        var memory = new ResponseCacheBudget(limit: 1_000_000) { SingleResponseMax = 1_000_000 };
+        await using HttpTestServer server = await StartAsync(origin, memory);
         await ReadAllAsync(server, "");
         int before = _written;
         await ReadAllAsync(server, "");

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text;
+using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
@@ -22,7 +23,6 @@ internal sealed class KvListings : SharedQueries<KvFeedKey, KvListing>, IDisposa
     /// <summary>How long a datacenter is read with <c>KVS.List</c> after one of its servers did not know <c>KVS.ListChanges</c>.</summary>
     internal static readonly TimeSpan SuspensionTime = TimeSpan.FromMinutes(10);
 
-    internal const long DefaultLimit = 64 * 1024 * 1024;
     private const int MaxListings = 4096;
 
     /// <summary>Bounds the combined length of a listing's prefix, token and datacenter.</summary>
@@ -38,10 +38,11 @@ internal sealed class KvListings : SharedQueries<KvFeedKey, KvListing>, IDisposa
 
     /// <param name="datacenter">The local datacenter.</param>
     /// <param name="hasOutdatedServers">Whether gossip shows a local server without <c>KVS.ListChanges</c>, which would log errors.</param>
-    /// <param name="limit">Bounds <see cref="Bytes"/>. One listing may use a quarter.</param>
-    public KvListings(string datacenter, Func<bool> hasOutdatedServers, TimeProvider time, long limit = DefaultLimit)
+    /// <param name="limit">Bounds <see cref="Bytes"/>; null for the memory budget's share. One listing may use a quarter.</param>
+    public KvListings(string datacenter, Func<bool> hasOutdatedServers, TimeProvider time, long? limit = null)
     {
-        (_datacenter, _hasOutdatedServers, _time, _limit) = (datacenter, hasOutdatedServers, time, limit);
+        (_datacenter, _hasOutdatedServers, _time) = (datacenter, hasOutdatedServers, time);
+        _limit = limit ?? MemoryBudget.Process.KvListingBytes;
         _start = time.GetTimestamp();
         _sweeper = time.CreateTimer(static listings => ((KvListings)listings!).Sweep(), this, IdleTime, IdleTime);
     }

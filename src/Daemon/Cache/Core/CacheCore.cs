@@ -142,7 +142,7 @@ internal sealed class CacheCore(CacheLimits limits) : SharedQueries<CacheKey, Ca
         LinkedListNode<CacheEntry> node = entry.UnwatchedNode ??= new(entry);
         if (node.List is not null) _unwatched.Remove(node);
         if (entry is { HasWaiters: false, IsEnded: false }) _unwatched.AddFirst(node);
-        if (_unwatched.Count > CacheLimits.UnwatchedMax) _unwatched.Last!.Value.End();
+        if (_unwatched.Count > Limits.Unwatched) _unwatched.Last!.Value.End();
     }
 
     private static bool Next(CacheEntry entry, TimeSpan now, double chance)
@@ -170,8 +170,14 @@ internal sealed class CacheCore(CacheLimits limits) : SharedQueries<CacheKey, Ca
         }
     }
 
+    /// <summary>Spares entries with waiters, which would fetch their results again immediately, and so evict each other forever.</summary>
     private void DropExcess()
     {
-        while (Bytes > Limits.Bytes && _order.Last is { } last) last.Value.End();
+        for (LinkedListNode<CacheEntry>? node = _order.Last; node is not null && Bytes > Limits.Bytes;)
+        {
+            CacheEntry entry = node.Value;
+            node = node.Previous;
+            if (!entry.HasWaiters) entry.End();
+        }
     }
 }

@@ -19,6 +19,9 @@ internal sealed class ServiceView : SharedQuery<ViewKey>
     /// </summary>
     private const int HiddenFailures = 2;
 
+    /// <summary>The memory of a view and its subscription, without instances.</summary>
+    private const int EmptyBytes = 16 * 1024;
+
     internal static readonly BackoffPolicy Retries =
         new(TimeSpan.FromMilliseconds(200), TimeSpan.FromMinutes(1), Jitter: 1, QuickRetries: 1);
 
@@ -54,6 +57,7 @@ internal sealed class ServiceView : SharedQuery<ViewKey>
         Name = $"{(int)key.Topic} {key.Datacenter.Length} {key.Datacenter} {key.Token.Length} {key.Token} "
             + $"{key.Peer.Length} {key.Peer} {key.Service}";
         UsedAt = views.Now;
+        SetBytes(EmptyBytes);
     }
 
     /// <summary>The key as a string, unique to this view.</summary>
@@ -61,6 +65,9 @@ internal sealed class ServiceView : SharedQuery<ViewKey>
 
     /// <summary>The last known state, or null if there is none.</summary>
     public ServiceState? State => _state;
+
+    /// <summary>The estimated memory of the view.</summary>
+    public long Bytes { get; private set; }
 
     /// <summary>Upper bound on the staleness of the state.</summary>
     public TimeSpan Age
@@ -283,9 +290,18 @@ internal sealed class ServiceView : SharedQuery<ViewKey>
     private void Show(ServiceState state)
     {
         if (state.Index < _shownIndex) _rolledBackFrom = Math.Max(_rolledBackFrom, _shownIndex);
+        // One instance stands for all, so that an update of a large service stays cheap.
+        if (state.Instances is [var first, ..] all && all.Count != _state?.Instances.Count)
+            SetBytes(EmptyBytes + (all.Count * DecodedSize.Estimate(CheckServiceNodeCodec.Write, first)));
         (_state, _withheld) = (state, null);
         Volatile.Write(ref _shownIndex, state.Index);
         WakeWaiters(null);
+    }
+
+    private void SetBytes(long bytes)
+    {
+        if (bytes > Bytes) _views.NoteGrowth(bytes - Bytes);
+        Bytes = bytes;
     }
 
     /// <summary>Wakes all waiting requests. The caller holds the lock.</summary>

@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Cache.Views.Core;
+using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging;
@@ -21,17 +22,22 @@ internal sealed class ServiceViews : SharedQueries<ViewKey, ServiceView>, IDispo
     private readonly LeaderContacts _contacts;
     private readonly string _datacenter;
     private readonly int _capacity;
+    private readonly long _idleBytesMax;
     private readonly long _start;
     private readonly ITimer _sweeper;
+
+    /// <summary>The bytes that the views have gained since <see cref="EvictExcess"/> last ran.</summary>
+    private long _growth;
 
     /// <param name="feed">Keeps the views up to date.</param>
     /// <param name="authorizer">Checks that a token's permissions are still those that its view was created with.</param>
     /// <param name="contacts">Reports how current the feed's server is.</param>
     /// <param name="datacenter">The local datacenter.</param>
     /// <param name="capacity">Maximum number of views. Views with waiting requests are never evicted, so they may exceed it.</param>
+    /// <param name="idleBytesMax">Bounds the memory of the views without waiting requests; null for the memory budget's share.</param>
     public ServiceViews(
         IViewFeed feed, DeliveryAuthorizer authorizer, LeaderContacts contacts, string datacenter, TimeProvider time, ILogger logger,
-        int capacity = DefaultCapacity)
+        int capacity = DefaultCapacity, long? idleBytesMax = null)
     {
         _authorizer = authorizer;
         _contacts = contacts;
@@ -40,6 +46,7 @@ internal sealed class ServiceViews : SharedQueries<ViewKey, ServiceView>, IDispo
         Logger = logger;
         _datacenter = datacenter;
         _capacity = capacity;
+        _idleBytesMax = idleBytesMax ?? MemoryBudget.Process.IdleViewBytes;
         _start = time.GetTimestamp();
         _sweeper = time.CreateTimer(static views => ((ServiceViews)views!).EvictIdle(), this, SweepInterval, SweepInterval);
     }
@@ -112,6 +119,8 @@ internal sealed class ServiceViews : SharedQueries<ViewKey, ServiceView>, IDispo
         Shutdown();
     }
 
+    internal void NoteGrowth(long bytes) => Interlocked.Add(ref _growth, bytes);
+
     private ServiceView Create(in ViewKey key, ResolvedToken? caller, out bool isNew)
     {
         lock (Gate)
@@ -121,6 +130,7 @@ internal sealed class ServiceViews : SharedQueries<ViewKey, ServiceView>, IDispo
             if (view is not null) return view;
             // Evict in a batch, so that not every new view triggers an eviction.
             if (Count >= _capacity) Evict(unused => unused.OrderBy(static old => old.UsedAt).Take(Math.Max(1, _capacity / 16)));
+            if (Volatile.Read(ref _growth) > _idleBytesMax / 16) EvictExcess();
             view = Add(new ServiceView(this, key), caller);
             view.Start();
             return view;
@@ -155,7 +165,20 @@ internal sealed class ServiceViews : SharedQueries<ViewKey, ServiceView>, IDispo
             : RpcResult<ServiceState>.Ok(ServiceState.Create(found.Meta.Index, found.Value), found.Meta);
     }
 
-    private void EvictIdle() => Evict(unused => unused.Where(view => Now - view.UsedAt >= IdleTime));
+    private void EvictIdle()
+    {
+        Evict(unused => unused.Where(view => Now - view.UsedAt >= IdleTime));
+        EvictExcess();
+    }
+
+    /// <summary>Retains the most recently used views that fit, and the latest one even if it does not.</summary>
+    private void EvictExcess()
+    {
+        Volatile.Write(ref _growth, 0);
+        long total = 0;
+        Evict(unused => unused.OrderByDescending(static view => view.UsedAt)
+            .SkipWhile((view, newer) => (total += view.Bytes) <= _idleBytesMax || newer == 0));
+    }
 
     /// <summary>Ends a selection of the views that have no waiting request.</summary>
     private void Evict(Func<IEnumerable<ServiceView>, IEnumerable<ServiceView>> select)

@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Daemon.Config.Build;
@@ -8,11 +9,10 @@ internal static class OpenFileLimit
     /// <summary>File descriptors that the agent needs in addition to client connections.</summary>
     private const int Reserved = 20;
 
-    private const int LoopbackConnectionsMax = 10_000;
-
-    /// <summary>Returns a connection limit that leaves at least half of the descriptors to other addresses and to the cluster.</summary>
-    public static int GetDefaultLoopbackConnections() => CurrentPlatform.Host.ReadLimit(ProcessLimit.OpenFiles) is >= 0 and long limit
-        ? (int)Math.Min(limit / 2, LoopbackConnectionsMax) : LoopbackConnectionsMax;
+    /// <summary>Returns the memory budget's limit, but leaves half of the descriptors to other addresses and to the cluster.</summary>
+    public static int GetDefaultLoopbackConnections() => (int)Math.Min(
+        MemoryBudget.Process.LoopbackConnections,
+        CurrentPlatform.Host.ReadLimit(ProcessLimit.OpenFiles) is >= 0 and long limit ? limit / 2 : long.MaxValue);
 
     /// <exception cref="ConfigException">A single client could exhaust all file descriptors.</exception>
     public static void Check(int maxConnectionsPerClient)

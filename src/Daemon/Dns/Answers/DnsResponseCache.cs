@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Dns.Wire;
 using Consul.Fast.Storage.Watches;
 
@@ -8,11 +9,9 @@ namespace Consul.Fast.Daemon.Dns.Answers;
 /// Caches responses by question. An entry is valid as long as the state it was built from is unchanged. After that, or if its rows
 /// came from another agent, it is reused only if a new read returns the same row objects. Thread safe; lookups do not allocate.
 /// </summary>
-/// <param name="limit">The size limit in bytes. Exceeding it clears the cache, which later queries repopulate.</param>
-internal sealed class DnsResponseCache(long limit = DnsResponseCache.DefaultLimit)
+/// <param name="limit">In bytes; null for the memory budget's share. Exceeding it clears the cache, which later queries repopulate.</param>
+internal sealed class DnsResponseCache(long? limit = null)
 {
-    public const long DefaultLimit = 8 * 1024 * 1024;
-
     /// <summary>
     /// Entries are revalidated after this time even if the state is unchanged, because a token's permissions and a server's staleness can
     /// change independently.
@@ -20,6 +19,7 @@ internal sealed class DnsResponseCache(long limit = DnsResponseCache.DefaultLimi
     private const int FreshMs = 1000;
 
     private readonly ConcurrentDictionary<byte[], Entry> _entries = new(BytesComparer.Instance);
+    private readonly long _limit = limit ?? MemoryBudget.Process.DnsResponseBytes;
     private long _bytes;
 
     /// <summary>The approximate size of the cached responses in bytes.</summary>
@@ -46,7 +46,7 @@ internal sealed class DnsResponseCache(long limit = DnsResponseCache.DefaultLimi
         entry.Validate(version, now);
         _entries[question] = entry;
         long added = Entry.Bytes + (Entry.BytesPerKeyByte * question.Length) + response.Bytes;
-        if (Interlocked.Add(ref _bytes, added) <= limit) return;
+        if (Interlocked.Add(ref _bytes, added) <= _limit) return;
         _entries.Clear();
         Interlocked.Exchange(ref _bytes, 0);
     }

@@ -21,14 +21,15 @@ namespace Consul.Fast.Daemon.Dns.Outages;
 /// </summary>
 internal sealed class OutageFallback(AgentConfig config, RpcServices services, LocalState local, TimerWheel timers, IMetrics metrics)
 {
-    private const long BytesMax = 32 * 1024 * 1024;
+    /// <summary>The memory of a last result's key and table entry.</summary>
+    private const int EntryBytes = 1024;
 
     private readonly bool _deniesWhenDown = config.Acl is { Enabled: true, DownPolicy: "deny" };
     private readonly OutageProbe _probe = new(services, config.Node.Datacenter, local.NodeName, timers.Time);
     private readonly LocalHealthOverlay _overlay = new(local, config.Node.Datacenter);
 
     /// <summary>Replaced instead of cleared, so that the reads in flight cannot bring a result back.</summary>
-    private volatile LastResultTable _table = new(BytesMax);
+    private volatile LastResultTable _table = CreateTable();
     private long _served;
     private long _servedAt;
 
@@ -40,7 +41,7 @@ internal sealed class OutageFallback(AgentConfig config, RpcServices services, L
         if (lookup.Settings.Config is { StaleIfError.Ticks: > 0, AllowStale: true, UseCache: false } && !_deniesWhenDown)
             return ReadOrFallBackAsync(reader, method, request, lookup);
         // A reload has disabled the fallback, so the results would miss this read's reply.
-        if (!_table.IsEmpty) _table = new LastResultTable(BytesMax);
+        if (!_table.IsEmpty) _table = CreateTable();
         return reader.QueryServersAsync(method, request, lookup);
     }
 
@@ -115,14 +116,14 @@ internal sealed class OutageFallback(AgentConfig config, RpcServices services, L
         if (result.Error is null) _probe.NoteReply();
         if (result.Error is { } error)
         {
-            if (RpcErrors.IsTokenNotFound(error)) _table = new LastResultTable(BytesMax);
+            if (RpcErrors.IsTokenNotFound(error)) _table = CreateTable();
             else if (RpcErrors.IsPermissionDenied(error) || ZoneResult.Create(error).Kind == ZoneResultKind.Unknown)
                 table.Invalidate(key, readAt);
         }
         else if (SelectRetained(result.Value) is { } value)
         {
             long bytes = table.Find(key) is { } known && HasSameRows(known.Value, value)
-                ? known.Bytes : EncodedSize.Measure(method, RpcResult<T>.Ok((T)value));
+                ? known.Bytes : EntryBytes + DecodedSize.Estimate(method.WriteReply, RpcResult<T>.Ok((T)value));
             table.Set(key, new LastResult(value, bytes, readAt, result.Meta.LastContact));
         }
         else
@@ -132,6 +133,8 @@ internal sealed class OutageFallback(AgentConfig config, RpcServices services, L
 
         return result;
     }
+
+    private static LastResultTable CreateTable() => new(MemoryBudget.Process.LastResultBytes);
 
     private object? Find(in CacheKey key, DnsConfig dns)
     {

@@ -1,12 +1,12 @@
+using Consul.Fast.Daemon.Config.Runtime;
+
 namespace Consul.Fast.Daemon.Http;
 
 /// <summary>Bounds the total memory of all cached responses. Thread safe.</summary>
-/// <param name="limit">In bytes.</param>
+/// <param name="limit">In bytes; null for the memory budget's share.</param>
 /// <param name="time">The clock used for expiry; defaults to the system clock.</param>
-internal sealed class ResponseCacheBudget(long limit = ResponseCacheBudget.DefaultLimit, TimeProvider? time = null)
+internal sealed class ResponseCacheBudget(long? limit = null, TimeProvider? time = null)
 {
-    public const long DefaultLimit = 32 * 1024 * 1024;
-
     /// <summary>Up to this total, cached responses never expire.</summary>
     public const long PermanentBytes = 8 * 1024 * 1024;
 
@@ -16,9 +16,16 @@ internal sealed class ResponseCacheBudget(long limit = ResponseCacheBudget.Defau
     /// </summary>
     public static readonly TimeSpan Lifetime = TimeSpan.FromSeconds(20);
 
+    private readonly long _limit = limit ?? MemoryBudget.Process.HttpResponseBytes;
     private readonly List<Action> _forget = [];
     private long _written;
     private ITimer? _expiry;
+
+    /// <summary>
+    /// A single response up to this size stays cached even above a lower limit. Otherwise each of its readers would encode its own copy,
+    /// which needs more memory.
+    /// </summary>
+    public long SingleResponseMax { get; init; } = 32 * 1024 * 1024;
 
     /// <summary>Registers a cache. Each cache calls this when it is created.</summary>
     /// <param name="forget">Clears the cache.</param>
@@ -34,8 +41,9 @@ internal sealed class ResponseCacheBudget(long limit = ResponseCacheBudget.Defau
     public void Note(long bytes)
     {
         long total = Interlocked.Add(ref _written, bytes);
-        if (total > limit) Clear();
-        else if (total > PermanentBytes && total - bytes <= PermanentBytes) ScheduleExpiry();
+        long permanent = Math.Min(PermanentBytes, _limit);
+        if (total > _limit && (total > bytes || bytes > SingleResponseMax)) Clear();
+        else if (total > permanent && total - bytes <= permanent) ScheduleExpiry();
     }
 
     private void ScheduleExpiry()

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Security.Cryptography;
+using Consul.Fast.Daemon.Config.Runtime;
 
 namespace Consul.Fast.Daemon.Rpc;
 
@@ -7,15 +8,13 @@ namespace Consul.Fast.Daemon.Rpc;
 /// The rows that this server recently sent in replies to conditional reads. Callers that received the same rows share a version. The rows
 /// belong to the state store, so a version costs little memory until they change. Thread safe.
 /// </summary>
-/// <param name="limit">Bounds the encoded size of all versions, in bytes.</param>
-internal sealed class SentVersions(TimeProvider time, long limit = SentVersions.DefaultLimit)
+/// <param name="limit">Bounds the encoded size of all versions, in bytes; null for the memory budget's share.</param>
+internal sealed class SentVersions(TimeProvider time, long? limit = null)
 {
-    private const long DefaultLimit = 128 * 1024 * 1024;
-
     /// <summary>The memory of a version without its rows.</summary>
     private const int EntryBytes = 1024;
 
-    private readonly ExpiringTable<ulong, SentVersion> _byFingerprint = new(limit, time);
+    private readonly ExpiringTable<ulong, SentVersion> _byFingerprint = new(limit ?? MemoryBudget.Process.SentVersionBytes, time);
 
     public int Count => _byFingerprint.Count;
 

@@ -48,7 +48,7 @@ internal sealed class OverloadGuard
     /// <param name="cores">The number of processors.</param>
     public OverloadGuard(AgentConfig config, ITokenResolver tokens, int cores, TimeProvider time, IMetrics metrics, ILogger logger)
     {
-        _queue = new FairQueue<Requester>(cores);
+        _queue = new FairQueue<Requester>(cores, MemoryBudget.Process.ExpensiveRequestBytes);
         (_tokens, _time, _metrics, _logger) = (tokens, time, metrics, logger);
         _createdAt = time.GetTimestamp();
         Datacenter = config.Node.Datacenter;

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
@@ -12,9 +13,7 @@ internal sealed class PeerTerm(PeerContext context, CancellationToken leadership
 {
     private readonly ConcurrentDictionary<string, PeeringLink> _links = new(StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>The GC reports the heap limit, or the host's memory if there is none.</summary>
-    private readonly ImportMemory _memory =
-        new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 100 * context.Server.Config.Limits.Peering.MaxHeapPercent);
+    private readonly ImportMemory _memory = new(MemoryBudget.Process.GetImportBytes(context.Server.Config.Limits.Peering));
 
     public CancellationToken Leadership => leadership;
 

@@ -8,7 +8,8 @@ namespace Consul.Fast.Daemon.Rpc.Overload.Core;
 /// until it returns null.
 /// </summary>
 /// <param name="cores">The number of processors.</param>
-internal sealed class FairQueue<TKey>(int cores)
+/// <param name="totalWindow">Replaces <see cref="TotalWindow"/>.</param>
+internal sealed class FairQueue<TKey>(int cores, long totalWindow = FairQueue<TKey>.TotalWindow)
     where TKey : notnull
 {
     /// <summary>The number of waiting requests from which a throttled flow's new requests may be rejected.</summary>
@@ -204,7 +205,7 @@ internal sealed class FairQueue<TKey>(int cores)
     private bool FitsWindow(Flow<TKey> flow, long bytes, TimeSpan now)
     {
         if (flow.InFlight == 0) return true;
-        if (_bytesInFlight + bytes > TotalWindow << _stalls) return false;
+        if (_bytesInFlight + bytes > totalWindow << _stalls) return false;
         if (flow.IsThrottled(now)) return flow.BytesInFlight + bytes <= ThrottledWindow << _stalls;
         // Very large results can still use every core.
         return flow.InFlight < Slots || flow.BytesInFlight + bytes <= Window << _stalls;

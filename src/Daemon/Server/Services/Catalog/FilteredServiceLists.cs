@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Storage.Records;
@@ -13,12 +14,10 @@ namespace Consul.Fast.Daemon.Server.Services;
 /// </summary>
 internal sealed class FilteredServiceLists(TimeProvider time)
 {
-    private const int LimitBytes = 16 << 20;
-
     /// <summary>Charged for each result in addition to its size, which bounds the number of results.</summary>
     private const int ResultBytes = 4096;
 
-    private readonly ExpiringTable<Query, ServiceDirectory> _results = new(LimitBytes, time);
+    private readonly ExpiringTable<Query, ServiceDirectory> _results = new(MemoryBudget.Process.FilteredListBytes, time);
 
     /// <param name="filter">Compiled from the request.</param>
     public QueryResult<ServiceDirectory> Find(

@@ -1,14 +1,14 @@
-namespace Consul.Fast.Consensus.Node;
+namespace Consul.Fast.Net.Tasks;
 
-/// <summary>Limits in-flight proposals by count and by bytes. Proposals over the limit wait in FIFO order. Thread safe.</summary>
-internal sealed class ProposalGate(int maxCount, long maxBytes, TimeSpan timeout, TimeProvider time)
+/// <summary>Limits in-flight work by count and by bytes. Work over the limit waits in FIFO order. Thread safe.</summary>
+public sealed class CapacityGate(int maxCount, long maxBytes, TimeSpan timeout, TimeProvider time)
 {
     private readonly Lock _lock = new();
     private readonly Queue<Waiter> _waiters = new();
     private int _count;
     private long _bytes;
 
-    /// <summary>True when no proposal has entered or is waiting to enter.</summary>
+    /// <summary>True when nothing has entered or is waiting to enter.</summary>
     public bool IsEmpty
     {
         get
