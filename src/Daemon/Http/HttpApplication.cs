@@ -27,6 +27,8 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
     /// <summary>Few clients show response headers, so warnings are also logged, at a limited rate.</summary>
     private readonly LogThrottle _warningLog = LogThrottle.OncePer(TimeSpan.FromMinutes(1), TimeProvider.System);
 
+    private readonly WatchLimiter _watches = new(logger);
+
     private volatile HttpOptions _options = options;
 
     /// <summary>False if the caller evaluates the errors of its requests itself.</summary>
@@ -47,7 +49,7 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
         var container = contextFeatures as IHostContextContainer<HttpExchange>;
         HttpExchange exchange = container?.HostContext ?? new HttpExchange();
         if (container is not null) container.HostContext = exchange;
-        exchange.Begin(contextFeatures, _options);
+        exchange.Begin(contextFeatures, _options, _watches);
         return exchange;
     }
 
@@ -88,7 +90,11 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
             }
             catch (BodyTooLargeException rejection)
             {
-                await exchange.RejectBodyAsync(rejection.Message);
+                await exchange.RejectBodyAsync(StatusCodes.Status413PayloadTooLarge, rejection.Message);
+            }
+            catch (BodyQueueTimeoutException rejection)
+            {
+                await exchange.RejectBodyAsync(StatusCodes.Status429TooManyRequests, rejection.Message);
             }
             catch (BodyDeniedException denial)
             {
@@ -146,7 +152,7 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
 
     private static ValueTask Dispatch(HttpExchange exchange, Route route)
     {
-        if (!IsAdmitted(exchange, route)) return default;
+        if (!IsAdmitted(exchange, route) || (exchange.IsBlockingQuery && !exchange.TryBeginWatch())) return default;
         exchange.WarnIfKeyIsIgnored(route);
         return route.Handler(exchange);
     }

@@ -17,6 +17,12 @@ internal sealed record HttpOptions
     /// <summary>Queues expensive requests; null to run all requests immediately.</summary>
     public OverloadGuard? Overload { get; init; }
 
+    /// <summary>The limit of the <see cref="WatchLimiter"/>.</summary>
+    public long MaxWatches { get; init; } = long.MaxValue;
+
+    /// <summary>Null to read all request bodies immediately.</summary>
+    public BodyQueue? Bodies { get; init; }
+
     public ApiVersion ApiVersion { get; init; } = ApiVersion.V110;
 
     public NodeConfig Node { get; init; } = new();

@@ -43,6 +43,11 @@ internal static partial class HttpLog
         "Rejecting connections from an address that has too many; raise limits.http_max_conns_per_client: from={From} limit={Limit}")]
     public static partial void TooManyConnections(ILogger logger, IPAddress from, int limit);
 
+    [LoggerMessage(5220, LogLevel.Warning,
+        "Rejecting blocking queries and streams for lack of memory; find the program that leaks them, give the agent more memory, "
+        + "or set limits.http_max_conns_per_client: from={From} limit={Limit}")]
+    public static partial void TooManyWatches(ILogger logger, string from, long limit);
+
     [LoggerMessage(5204, LogLevel.Information, "Stopping HTTP server")]
     public static partial void Stopping(ILogger logger);
 

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Http.Direct;
 using Consul.Fast.Net;
 using Consul.Fast.Net.Tasks;
@@ -32,6 +33,7 @@ internal sealed class HttpConnectionListener : IConnectionListener
             UnsafePreferInlineScheduling = true,
             // There may be thousands of blocking queries, so an idle connection must not hold a buffer.
             WaitForDataBeforeAllocatingBuffer = true,
+            MaxReadBufferSize = MemoryBudget.Process.ReadAheadBytes,
         },
         NullLogger.Instance);
 

@@ -4,6 +4,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
+using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Http.Direct;
 using Consul.Fast.Net.Buffers;
 using Consul.Fast.Net.Tls;
@@ -27,7 +28,7 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
     private const int RecordBytes = 16 * 1024;
 
     /// <summary>The maximum number of received but unread bytes before backpressure applies.</summary>
-    private const int UnreadMax = 1024 * 1024;
+    private static readonly int UnreadMax = MemoryBudget.Process.ReadAheadBytes;
 
     /// <summary>The timeout for sending the TLS close_notify alert to a client that is not reading.</summary>
     private static readonly TimeSpan CloseLimit = TimeSpan.FromSeconds(5);

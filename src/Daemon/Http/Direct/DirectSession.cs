@@ -32,6 +32,9 @@ internal sealed class DirectSession
     /// <summary>The body of the connection's last response, if that is a stream.</summary>
     private IResponseStream? _stream;
     private DirectWatch? _watch;
+
+    /// <summary>Held for the parked query or the stream.</summary>
+    private WatchLimiter.Permit _watchPermit;
     private volatile bool _isIdle;
     private volatile bool _isStopping;
     private volatile bool _isAborted;
@@ -83,6 +86,7 @@ internal sealed class DirectSession
                     // Don't delay the responses to earlier requests while this one is parked.
                     await FlushAsync();
                     parked = await (_watch ??= new DirectWatch(this)).For(parked);
+                    _watchPermit.Release();
                     continue;
                 }
 
@@ -158,6 +162,9 @@ internal sealed class DirectSession
     /// <summary>Releases all buffers. The session must not be used afterwards.</summary>
     public void Release()
     {
+        _watchPermit.Release();
+        // The exchange still has a permit if an exception has ended the session.
+        _exchange?.HostContext?.TakeWatchPermit().Release();
         _source.Dispose();
         _output.Complete();
         _input.Release();
@@ -189,6 +196,10 @@ internal sealed class DirectSession
             _output.End();
             if (woken is not null && KeepsAlive && !_isAborted && context is { ErrorText: null, Route: { } route })
                 WakeBatch.Response?.Keep(woken, route, _input.Unread.Span[..Head.WholeLength], _output.LastResponse);
+        }
+        else
+        {
+            _watchPermit = context.TakeWatchPermit();
         }
 
         _application.DisposeContext(context, null);

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using Consul.Fast.Daemon.Config.Runtime;
 using Microsoft.Extensions.Primitives;
 
 namespace Consul.Fast.Daemon.Http.Direct;
@@ -24,7 +25,7 @@ internal enum HeadKind
 internal sealed class RequestHead : HeaderLines
 {
     /// <summary>Requests with a larger body are left to Kestrel.</summary>
-    public const int BodyMax = 128 * 1024;
+    public static readonly int BodyMax = Math.Min(128 * 1024, MemoryBudget.Process.ReadAheadBytes);
 
     private const int LengthMax = 16 * 1024;
     private const int LinesMax = 32;

@@ -43,7 +43,7 @@ internal sealed class StreamEndpoint(EventStreams streams, RpcServices services,
     internal static async ValueTask RespondAsync(
         HttpExchange exchange, EventStreams streams, QueryRequest request, string subject, IEventFeed feed)
     {
-        if (!TryParsePosition(exchange, request.MinQueryIndex, out StreamPosition start)) return;
+        if (!TryParsePosition(exchange, request.MinQueryIndex, out StreamPosition start) || !exchange.TryBeginWatch()) return;
         QueryRequest first = request.Copy();
         first.MinQueryIndex = start.Index;
         RpcResult<EventStream> opened = await exchange.OpenQueuedAsync(

@@ -17,6 +17,8 @@ internal sealed partial class HttpExchange
     /// </summary>
     private static readonly TimeSpan RejectedBodyTime = TimeSpan.FromSeconds(30);
 
+    private BodyQueue.Permit? _bodyPermit;
+
     /// <summary>Whether the body that was last read is expensive to decode.</summary>
     internal bool HasExpensiveBody { get; private set; }
 
@@ -40,6 +42,7 @@ internal sealed partial class HttpExchange
         if (ContentLength is 0) return new ValueTask<ReadOnlyMemory<byte>>(ReadOnlyMemory<byte>.Empty);
         if (ContentLength > limit.Bytes) return ValueTask.FromException<ReadOnlyMemory<byte>>(TooLarge(limit));
         PipeReader reader = BodyReader;
+        if (MustQueueBody(ContentLength ?? 0)) return GatherBodyAsync(reader, limit);
         // A small body nearly always arrives together with the headers.
         if (ContentLength is { } length and <= WaitWholeBytes && reader.TryRead(out ReadResult result))
         {
@@ -53,13 +56,13 @@ internal sealed partial class HttpExchange
             reader.AdvanceTo(result.Buffer.Start, result.Buffer.End);
         }
 
-        return ReadBodySlowAsync(reader, limit);
+        return ContentLength <= WaitWholeBytes ? WaitForBodyAsync(reader, (int)ContentLength.Value) : GatherBodyAsync(reader, limit);
     }
 
-    /// <summary>Responds 413, then drains the rest of the body so that an HTTP/1 client can read the response.</summary>
-    internal async ValueTask RejectBodyAsync(string text)
+    /// <summary>Responds with an error, then drains the rest of the body so that an HTTP/1 client can read the response.</summary>
+    internal async ValueTask RejectBodyAsync(int status, string text)
     {
-        Text(StatusCodes.Status413PayloadTooLarge, text);
+        Text(status, text);
         await CompleteAsync();
         // An HTTP/2 client stops sending at an error status and waits for the end of the stream, which Kestrel then resets.
         if (HttpProtocol.IsHttp2(_request.Protocol)) return;
@@ -91,21 +94,27 @@ internal sealed partial class HttpExchange
 
     private BodyTooLargeException TooLarge(BodyLimit limit) => new(limit.FormatError(ContentLength));
 
-    private async ValueTask<ReadOnlyMemory<byte>> ReadBodySlowAsync(PipeReader reader, BodyLimit limit)
-    {
-        if (ContentLength is { } length and <= WaitWholeBytes)
-        {
-            ReadResult whole = await reader.ReadAtLeastAsync((int)length);
-            RequestBody = whole.Buffer.ToArray();
-            reader.AdvanceTo(whole.Buffer.End);
-            return RequestBody;
-        }
+    /// <summary>An HTTP/2 stream must not wait, because its unread data would use up the window of the streams that it waits for.</summary>
+    private bool MustQueueBody(long bytes) =>
+        _options.Bodies?.IsLarge(bytes) == true && _bodyPermit is null && !HttpProtocol.IsHttp2(_request.Protocol);
 
+    private async ValueTask<ReadOnlyMemory<byte>> WaitForBodyAsync(PipeReader reader, int length)
+    {
+        ReadResult whole = await reader.ReadAtLeastAsync(length);
+        RequestBody = whole.Buffer.ToArray();
+        reader.AdvanceTo(whole.Buffer.End);
+        return RequestBody;
+    }
+
+    private async ValueTask<ReadOnlyMemory<byte>> GatherBodyAsync(PipeReader reader, BodyLimit limit)
+    {
         var gathered = new PooledBuffer();
         try
         {
             while (true)
             {
+                if (MustQueueBody(ContentLength ?? gathered.WrittenCount))
+                    _bodyPermit = await _options.Bodies!.EnterAsync(ContentLength ?? limit.Bytes, ConnectionLost);
                 ReadResult part = await reader.ReadAsync();
                 bool fits = gathered.WrittenCount + part.Buffer.Length <= limit.Bytes;
                 if (fits)
@@ -115,8 +124,11 @@ internal sealed partial class HttpExchange
 
                 reader.AdvanceTo(part.Buffer.End);
                 if (!fits) throw TooLarge(limit);
-                if (part.IsCompleted) return RequestBody = gathered.WrittenSpan.ToArray();
+                if (part.IsCompleted) break;
             }
+
+            _bodyPermit?.NoteReceived();
+            return RequestBody = gathered.WrittenSpan.ToArray();
         }
         finally
         {

@@ -92,9 +92,11 @@ internal sealed partial class HttpExchange
     private void MeasureBody() => _uncompressedBytes = _shared.IsEmpty ? _body.WrittenCount
         : _isSharedGzip ? BinaryPrimitives.ReadUInt32LittleEndian(_shared.Span[^sizeof(uint)..]) : _shared.Length;
 
-    /// <summary>Records the cost and ends the permit: at the end of the request, or as soon as the response waits for the client.</summary>
+    /// <summary>Records the cost and ends the permits: at the end of the request, or when the response waits for the client.</summary>
     private void EndWork()
     {
+        _bodyPermit?.Dispose();
+        _bodyPermit = null;
         if (_read is null && _permit is null && _timing is null) return;
         bool hasSucceeded = _started && _status is StatusCodes.Status200OK or StatusCodes.Status404NotFound;
         if (hasSucceeded && _read is not null) _expensiveReads!.Record(_read, _uncompressedBytes);

@@ -159,7 +159,7 @@ internal sealed partial class HttpExchange
     }
 
     /// <summary>Begins the connection's next request.</summary>
-    internal void Begin(IFeatureCollection features, HttpOptions options)
+    internal void Begin(IFeatureCollection features, HttpOptions options, WatchLimiter watches)
     {
         if (!ReferenceEquals(_features, features))
         {
@@ -173,7 +173,7 @@ internal sealed partial class HttpExchange
 
         _http1?.BeginRequest(_request.Headers);
         if (_rejections is not null) _rejections.IsResponding = true;
-        _options = options;
+        (_options, _watches) = (options, watches);
         _target = _request.RawTarget;
         FindPath();
     }
@@ -182,6 +182,7 @@ internal sealed partial class HttpExchange
     internal void End()
     {
         EndWork();
+        _watchPermit.Release();
         _query.Clear();
         _body.Clear();
         RequestBody = default;

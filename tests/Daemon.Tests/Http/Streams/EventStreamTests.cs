@@ -290,6 +290,24 @@ public sealed class EventStreamTests : IAsyncLifetime, IDisposable
 
     private Task<SseClient> OpenAsync(ulong? index = null) => SseClient.OpenAsync(_http, "/events", index?.ToString());
 
+    [Theory]
+    [InlineData("http", 1)]
+    [InlineData("kestrel", 1)]
+    [InlineData("https", 3)]
+    [InlineData("h2", 1)]
+    public async Task Stream_counts_as_a_watch_until_its_client_disconnects(string transport, int weight)
+    {
+        await StartAsync(transport, maxWatches: (2 * weight) - 1);
+        using (await OpenAsync()) Assert.Equal(HttpStatusCode.TooManyRequests, await GetStatusAsync());
+        await Until.True(async () => await GetStatusAsync() == HttpStatusCode.OK);
+
+        async Task<HttpStatusCode> GetStatusAsync()
+        {
+            using HttpResponseMessage response = await _http.GetAsync("/events", HttpCompletionOption.ResponseHeadersRead);
+            return response.StatusCode;
+        }
+    }
+
     [Fact]
     public async Task Token_that_was_unresolved_at_the_start_is_not_taken_for_a_changed_one()
     {
@@ -299,7 +317,7 @@ public sealed class EventStreamTests : IAsyncLifetime, IDisposable
         Assert.Equal(EventStreams.PermissionsChanged, await _streams.AuthorizeAsync(key with { Permissions = "earlier" }));
     }
 
-    private async Task StartAsync(string transport = "http")
+    private async Task StartAsync(string transport = "http", long maxWatches = long.MaxValue)
     {
         bool isEncrypted = transport is "https" or "h2";
         using var ca = new TestCa();
@@ -309,6 +327,7 @@ public sealed class EventStreamTests : IAsyncLifetime, IDisposable
         {
             Listeners = [new HttpListenAddress { EndPoint = new IPEndPoint(IPAddress.Loopback, 0), IsEncrypted = isEncrypted }],
             Limits = new() { HttpsHandshakeTimeout = Until.Deadline },
+            MaxWatches = maxWatches,
         };
         _server = await HttpTestServer.StartAsync(routes => routes.Add("/events", "GET", HandleAsync), options, tls: files.Load());
         var handler = new SocketsHttpHandler { MaxResponseDrainSize = 0, ResponseDrainTimeout = TimeSpan.Zero };

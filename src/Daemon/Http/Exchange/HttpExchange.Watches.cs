@@ -1,0 +1,32 @@
+using Microsoft.AspNetCore.Http;
+
+namespace Consul.Fast.Daemon.Http;
+
+/// <content>Counts a blocking query or a stream against the agent's <see cref="WatchLimiter"/>.</content>
+internal sealed partial class HttpExchange
+{
+    private WatchLimiter _watches = null!;
+    private WatchLimiter.Permit _watchPermit;
+
+    internal bool IsBlockingQuery => _query.Count > 0 && (_query.Has("index") || _query.Has("hash")) && HttpMethods.IsGet(Method);
+
+    internal bool HasOwnTlsConnection => _request.Scheme == Uri.UriSchemeHttps && !HttpProtocol.IsHttp2(_request.Protocol);
+
+    /// <summary>Counts this request as a watch until it ends. Returns false if an error response has been set.</summary>
+    internal bool TryBeginWatch()
+    {
+        if (_watchPermit.IsHeld || _watches.TryEnter(this, out _watchPermit)) return true;
+        Text(StatusCodes.Status429TooManyRequests, WatchLimiter.Rejection);
+        Headers.RetryAfter = RetryAfterSeconds;
+        // A program that leaks watches also leaks their connections, which would lock out the other programs of its host.
+        if (!HttpProtocol.IsHttp2(_request.Protocol)) Headers.Connection = "close";
+        return false;
+    }
+
+    /// <summary>Passes the permit to the connection that takes over a parked query or a detached body.</summary>
+    internal WatchLimiter.Permit TakeWatchPermit()
+    {
+        (WatchLimiter.Permit permit, _watchPermit) = (_watchPermit, default);
+        return permit;
+    }
+}

@@ -1,0 +1,50 @@
+using System.Net.Sockets;
+using System.Text;
+using Consul.Fast.Tests.Harness;
+
+namespace Consul.Fast.EndToEnd.Tests;
+
+/// <summary>An agent with little memory survives more watches and large writes than fit into its heap.</summary>
+public sealed class SmallHeapTests
+{
+    private const int HeapMiB = 64, WatchesMax = 819;
+
+    [Fact]
+    public async Task Leaked_watches_are_rejected_while_other_requests_succeed()
+    {
+        using Agent agent = await StartAsync();
+        List<Socket> leaked = [];
+        try
+        {
+            for (int i = 0; i <= WatchesMax; i++)
+            {
+                leaked.Add(new Socket(SocketType.Stream, ProtocolType.Tcp));
+                await leaked[i].ConnectAsync("127.0.0.1", agent.HttpPort);
+                await leaked[i].SendAsync(Encoding.ASCII.GetBytes($"GET /v1/health/service/s{i}?index=9999 HTTP/1.1\r\nHost: x\r\n\r\n"));
+            }
+
+            await Until.True(() => agent.Output.Contains($"limit={WatchesMax}"), "the warning about the first rejection");
+            OverloadTableTests.AssertRow("Close unused watches", await agent.Api.Get("/v1/kv/a?index=1&wait=1s"));
+            (await agent.Api.Put("/v1/kv/a", "1")).Expect(200);
+        }
+        finally
+        {
+            leaked.ForEach(static socket => socket.Dispose());
+        }
+
+        await Until.True(async () => (await agent.Api.Get("/v1/kv/a?index=1")).Status == 200, "a blocking query");
+    }
+
+    [Fact]
+    public async Task Concurrent_large_writes_wait_for_memory()
+    {
+        using Agent agent = await StartAsync();
+        byte[] value = new byte[500_000];
+
+        AgentResponse[] responses = await Task.WhenAll(Enumerable.Range(0, 100).Select(i => agent.Api.Put($"/v1/kv/a?flags={i}", value)));
+
+        Assert.All(responses, static response => response.Expect(200));
+    }
+
+    private static Task<Agent> StartAsync() => Agent.StartAsync(new AgentOptions { Environment = HeapLimit.Variables(HeapMiB) });
+}
