@@ -152,6 +152,16 @@ groups:
           summary: "The data directory of the server at {{ $labels.instance }} has {{ $value | humanizePercentage }} free space"
           description: "The server cannot store writes once the disk is full. Free some space or enlarge the disk."
 
+      # A server without a limit reports 0.
+      - alert: ConsulKVStoreAlmostFull
+        expr: consul_kvs_store_bytes / (consul_kvs_store_limit_bytes > 0) >= 0.8
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The KV store has reached {{ $value | humanizePercentage }} of its limit on the server at {{ $labels.instance }}"
+          description: "At the limit, the leader rejects writes that grow the store. Run consul-fast doctor -only=kv."
+
       # Only the leader reports a value. A lost connection counts as unhealthy after two minutes.
       - alert: ConsulPeeringUnhealthy
         expr: max by (datacenter, peer_name) (consul_peering_healthy == 0)

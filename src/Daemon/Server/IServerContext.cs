@@ -31,6 +31,8 @@ internal interface IServerContext
 
     NodeSpellings NodeSpellings { get; }
 
+    KvStoreQuota KvQuota { get; }
+
     /// <summary>The sink for the services' metrics.</summary>
     IMetrics Metrics => NoMetrics.Instance;
 

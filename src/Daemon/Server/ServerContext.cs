@@ -1,6 +1,7 @@
 using System.Globalization;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Agent.Memory;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Rpc;
@@ -69,6 +70,12 @@ internal sealed class ServerContext(
     public WriteOrder? WriteOrder { get; } = tokens.IsEnabled ? new WriteOrder(raft.Store) : null;
 
     public NodeSpellings NodeSpellings { get; } = new(raft.Store);
+
+    public KvStoreQuota KvQuota { get; } = new(
+        raft.Store, raft.Node, MemoryBudget.Process.KvStoreBytes, agent.Time, agent.Metrics, agent.Loggers.CreateLogger("agent.server.kvs"))
+    {
+        ConfiguredLimit = agent.Config.Limits.KvMaxStoreSize,
+    };
 
     /// <remarks>The leader loop clears its flag asynchronously, so the flag alone may be from an earlier term.</remarks>
     public bool ConsistentReadReady =>

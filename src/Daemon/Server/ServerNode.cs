@@ -294,6 +294,7 @@ internal sealed class ServerNode : IAgentRole
         Raft.Node.SnapshotPolicy = RaftSettings.Snapshots(config);
         _acl.Maintenance.Reload(config.Acl);
         _mesh.Bootstrap.Entries = config.BootstrapEntries;
+        _server.KvQuota.ConfiguredLimit = config.Limits.KvMaxStoreSize;
         _routes.Reload(config);
         _port.Reload(config);
         _schedule.Reload(config);

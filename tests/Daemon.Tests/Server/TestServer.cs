@@ -73,6 +73,7 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
         if (access is { Enabled: true }) Tokens = new LocalTokenResolver(Config, Store, () => access.Tokens.AgentMaster, time, NullLogger.Instance);
         if (Tokens.IsEnabled) WriteOrder = new WriteOrder(Store);
         NodeSpellings = new NodeSpellings(Store);
+        KvQuota = new KvStoreQuota(Store, Raft, defaultLimit: 1L << 30, time, Metrics, NullLogger.Instance);
         Levels = new StateLevelGate(Raft, Store, id => FindLevelTags(id), () => SecondaryMembers, time, NullLogger.Instance);
         Commands = new CommandProposer(Raft, levels: Levels, envelopes: new CommandEnvelopes(this), order: WriteOrder);
         Gate = new LeaderGate(this);
@@ -115,6 +116,8 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
     public WriteOrder? WriteOrder { get; }
 
     public NodeSpellings NodeSpellings { get; }
+
+    public KvStoreQuota KvQuota { get; }
 
     /// <summary>Returns the tags by which the gate judges a server of the Raft configuration. By default, every server is current.</summary>
     public Func<string, ServerTags?> FindLevelTags { get; set; } = static id => new ServerTags

@@ -11,6 +11,7 @@ internal static class Areas
     public const string Dns = "dns";
     public const string Federation = "federation";
     public const string GossipKeys = "gossip keys";
+    public const string Kv = "kv";
     public const string Membership = "membership";
     public const string Peering = "peering";
     public const string Quorum = "quorum";
@@ -24,7 +25,7 @@ internal static class Areas
 
     public static readonly string[] All =
     [
-        Acls, Backups, Certificates, Clocks, Disks, Dns, Federation, GossipKeys, Membership, Peering, Quorum, Replication, Services,
+        Acls, Backups, Certificates, Clocks, Disks, Dns, Federation, GossipKeys, Kv, Membership, Peering, Quorum, Replication, Services,
         Settings, Versions,
     ];
 

@@ -15,7 +15,7 @@ internal sealed class ServerDiagnosis(DoctorClient client, Diagnosis diagnosis, 
     private static readonly TimeSpan s_clockTolerance = TimeSpan.FromSeconds(1);
 
     /// <summary>The areas that only a server's own report covers.</summary>
-    private static readonly string[] s_reportAreas = [Areas.Backups, Areas.Certificates, Areas.Clocks, Areas.Disks];
+    private static readonly string[] s_reportAreas = [Areas.Backups, Areas.Certificates, Areas.Clocks, Areas.Disks, Areas.Kv];
 
     public static string[] CheckedAreas => [.. s_reportAreas, Areas.Quorum, Areas.Replication, Areas.Versions];
 
@@ -65,6 +65,7 @@ internal sealed class ServerDiagnosis(DoctorClient client, Diagnosis diagnosis, 
         if (servers.Any(static each => each.IsDisconnected)) diagnosis.MarkImplicated(Areas.Clocks);
         foreach (SurveyedServer server in reporting) Check(server);
         Compare(reporting, isComplete: reporting.Length == servers.Length);
+        KvStoreDiagnosis.Check(reporting, diagnosis);
         StateLevelDiagnosis.Check(servers, diagnosis, remedies);
         // Only a leader replicates, and the request would wait for one.
         HasLeader = reporting.Any(static each => each.Leader == each.Address);

@@ -70,6 +70,12 @@ internal sealed class SurveyedServer(JsonElement item)
 
     public string BackupError { get; } = item.Field("Report").Text("BackupError");
 
+    public long KvStoreBytes { get; } = (long)item.Field("Report").Number("KVStoreBytes");
+
+    public long KvHistoryBytes { get; } = (long)item.Field("Report").Number("KVHistoryBytes");
+
+    public long KvStoreLimitBytes { get; } = (long)item.Field("Report").Number("KVStoreLimitBytes");
+
     private static int? ReadLevel(JsonElement item, string name) =>
         item.Field(name) is { ValueKind: JsonValueKind.Number } level ? (int)level.Real() : null;
 }

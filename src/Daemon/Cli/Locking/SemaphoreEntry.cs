@@ -11,7 +11,7 @@ namespace Consul.Fast.Daemon.Cli.Locking;
 internal sealed record SemaphoreEntry(ulong Limit, SortedSet<string> Holders, ulong Index)
 {
     /// <summary>The flags value that marks a key as part of a semaphore.</summary>
-    public const ulong Flags = 0xe0f69a2baa414de0;
+    public const ulong Flags = Rpc.KvLimits.SemaphoreFlags;
 
     /// <param name="pair">Null when there is no entry yet.</param>
     public static SemaphoreEntry Read(KvPair? pair, ulong limit)

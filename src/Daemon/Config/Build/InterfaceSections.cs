@@ -99,6 +99,7 @@ internal static class InterfaceSections
             KvChangeLogSize = changeLog,
             OverloadProtection = reader.Flag("limits.overload_protection"),
             OverloadMaxDelay = maxDelay,
+            KvMaxStoreSize = reader.Long(LimitConfig.KvMaxStoreSizeKey),
             KvMaxValueSize = reader.Long("limits.kv_max_value_size"),
             TxnMaxRequestLength = reader.Long("limits.txn_max_req_len"),
             CacheEntryFetchRate = rate,

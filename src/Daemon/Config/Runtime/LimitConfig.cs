@@ -5,6 +5,8 @@ namespace Consul.Fast.Daemon.Config.Runtime;
 /// <summary>Resource limits per client or request.</summary>
 internal sealed record LimitConfig
 {
+    public const string KvMaxStoreSizeKey = "limits.kv_max_store_size";
+
     /// <summary>Maximum connections per client address across all HTTP listeners; 0 for no limit.</summary>
     public int HttpMaxConnectionsPerClient { get; init; } = KeyDefaults.Int("limits.http_max_conns_per_client");
 
@@ -40,6 +42,9 @@ internal sealed record LimitConfig
 
     /// <summary>The queueing delay beyond which overload protection may reject a client's expensive requests.</summary>
     public TimeSpan OverloadMaxDelay { get; init; } = KeyDefaults.Duration("limits.overload_max_delay");
+
+    /// <summary>Maximum size of the KV store in bytes; 0 to derive it from the memory limit, and negative for no limit.</summary>
+    public long KvMaxStoreSize { get; init; }
 
     /// <summary>Maximum size of a KV value in bytes.</summary>
     public long KvMaxValueSize { get; init; } = KeyDefaults.Int("limits.kv_max_value_size");

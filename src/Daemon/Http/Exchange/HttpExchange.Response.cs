@@ -5,6 +5,7 @@ using System.Text;
 using System.Text.Json;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Http.Direct;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Net.Transport;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -105,6 +106,10 @@ internal sealed partial class HttpExchange
         else if (RpcErrors.IsKeyReused(error))
         {
             Text(StatusCodes.Status422UnprocessableEntity, RpcErrors.KeyReused);
+        }
+        else if (KvLimits.IsStoreFull(error))
+        {
+            Text(StatusCodes.Status507InsufficientStorage, error);
         }
         else if (RpcErrors.IsRetryLater(error))
         {

@@ -1,3 +1,6 @@
+using System.Globalization;
+using Consul.Fast.Daemon.Config.Runtime;
+
 namespace Consul.Fast.Daemon.Rpc;
 
 /// <summary>The limits that servers enforce on keys.</summary>
@@ -6,7 +9,21 @@ internal static class KvLimits
     /// <summary>The maximum key length in bytes. Applies only to new keys, so that keys stored by Consul remain usable.</summary>
     public const int MaxKeyLength = 16 * 1024;
 
+    /// <summary>The flags with which Consul's clients mark the keys of a semaphore.</summary>
+    public const ulong SemaphoreFlags = 0xe0f69a2baa414de0;
+
+    private const string StoreFull = "KV store is full";
+
     public static readonly string KeyTooLong = $"Key is too long: the limit is {MaxKeyLength} bytes";
 
     public static bool IsKeyTooLong(string error) => error.EndsWith(KeyTooLong, StringComparison.Ordinal);
+
+    public static string DescribeFullStore(long limit) => $"{StoreFull}: the write would grow it beyond {FormatSize(limit)}; "
+        + $"delete keys or history, give the servers more memory, or raise {LimitConfig.KvMaxStoreSizeKey}";
+
+    public static bool IsStoreFull(string error) => error.Contains(StoreFull, StringComparison.Ordinal);
+
+    public static string FormatSize(long bytes) => bytes < 1 << 20
+        ? string.Create(CultureInfo.InvariantCulture, $"{bytes} bytes")
+        : string.Create(CultureInfo.InvariantCulture, $"{bytes / (double)(1 << 20):0.#} MiB");
 }

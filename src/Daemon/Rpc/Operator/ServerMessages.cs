@@ -69,6 +69,18 @@ public sealed record ServerReport
     /// <summary>Whether the server has ignored an idempotency key, and the state level is still too low. Omitted if false.</summary>
     [Field(OmitEmpty = true)]
     public bool IgnoresIdempotencyKeys { get; init; }
+
+    /// <summary>The estimated memory of the KV store, including its history.</summary>
+    [Field("KVStoreBytes")]
+    public long KvStoreBytes { get; init; }
+
+    /// <summary>The part of <c>KVStoreBytes</c> that is history.</summary>
+    [Field("KVHistoryBytes")]
+    public long KvHistoryBytes { get; init; }
+
+    /// <summary>The size limit for the KV store that the server enforces while it is the leader; 0 if it has none.</summary>
+    [Field("KVStoreLimitBytes")]
+    public long KvStoreLimitBytes { get; init; }
 }
 
 /// <summary>The status of a server in the datacenter, as observed by another server.</summary>

@@ -11,6 +11,7 @@ using Consul.Fast.Daemon.Text;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Net.Tls;
+using Consul.Fast.Storage.State;
 
 namespace Consul.Fast.Daemon.Server.Recovery;
 
@@ -184,6 +185,9 @@ internal sealed class ServerSurvey(
             BackupError = backupError(),
             StateLevel = levels.Level,
             IgnoresIdempotencyKeys = levels.IgnoresKeys,
+            KvStoreBytes = KvStoreSize.Measure(server.Store.Current),
+            KvHistoryBytes = KvStoreSize.MeasureHistory(server.Store.Current),
+            KvStoreLimitBytes = server.KvQuota.Limit,
         };
     }
 

@@ -11,7 +11,7 @@ using Consul.Fast.Storage.Tables;
 namespace Consul.Fast.Daemon.Server.Replication;
 
 /// <summary>The local keys of a replication rule. Translates the source's entries and changes into local transactions.</summary>
-internal sealed class KvDestination(KvReplicationRule rule, StateStore store, CommandProposer commands)
+internal sealed class KvDestination(KvReplicationRule rule, StateStore store, CommandProposer commands, KvStoreQuota quota)
 {
     /// <summary>The limits of one local transaction. With the default limits, every transaction of the source fits.</summary>
     internal const int OperationsMax = 1024;
@@ -80,7 +80,10 @@ internal sealed class KvDestination(KvReplicationRule rule, StateStore store, Co
         foreach (List<TxnOp> ops in Pack(groups))
         {
             leading.ThrowIfCancellationRequested();
-            ProposalResult result = await commands.ProposeAsync(new TxnRequest { Ops = ops });
+            var request = new TxnRequest { Ops = ops };
+            using KvStoreQuota.Reservation space = quota.Reserve(request);
+            if (space.Error is { } full) return full;
+            ProposalResult result = await commands.ProposeAsync(request);
             if (ProposalError.Describe(result) is { } error) return error;
             _ownCommits.Add(result.Index);
         }

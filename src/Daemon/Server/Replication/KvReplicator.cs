@@ -49,7 +49,7 @@ internal sealed class KvReplicator(
 
     private readonly string _name = $"kv:{rule.DestinationPrefix}";
     private readonly byte[] _prefix = Encoding.UTF8.GetBytes(rule.Prefix);
-    private readonly KvDestination _destination = new(rule, server.Store, commands);
+    private readonly KvDestination _destination = new(rule, server.Store, commands, server.KvQuota);
     private readonly KvReplicationMark _mark = new(rule, server.Store, commands);
     private readonly LogThrottle _localWriteLog = LogThrottle.OncePer(TimeSpan.FromSeconds(1), server.Time);
 
@@ -133,7 +133,12 @@ internal sealed class KvReplicator(
         if (_lineage != lineage) return null;
         if ((Cycles.Error ?? FindRunaway(changes)) is { } cycle) return await StopAsync(cycle);
         if (await (changes.Resync ? ReconcileAsync(changes, leading) : ApplyAsync(changes.Commits, leading)) is { } error)
+        {
+            // Later commits may delete the keys that do not fit. A listing skips to that state.
+            if (KvLimits.IsStoreFull(error)) _cursor = (0, "");
             return $"failed to write the keys: {error}";
+        }
+
         CheckLocalWrites();
         Advance(changes);
         return null;
@@ -195,7 +200,11 @@ internal sealed class KvReplicator(
         if (await (reason == UnknownHistory ? _mark.ClearAsync() : _mark.WriteAsync(_lineage, latest)) is { } unmarked) return unmarked;
         int retained = reason.Length == 0 ? 0 : deletes.Count;
         if (retained == 0) writes.AddRange(deletes);
-        if (await _destination.WriteAsync([writes], leading) is { } error) return error;
+        if (await _destination.WriteAsync([writes], leading) is { } error)
+        {
+            // The deletes come last, but may free the space that the next attempt needs.
+            return retained == 0 && KvLimits.IsStoreFull(error) ? await _destination.WriteAsync([deletes], leading) ?? error : error;
+        }
 
         if (retained > 0 && retained != _status.RetainedKeys) ReplicationLog.KeysRetained(logger, rule.DestinationPrefix, retained, reason);
         _status = _status with { RetainedKeys = retained, RetainedReason = reason };

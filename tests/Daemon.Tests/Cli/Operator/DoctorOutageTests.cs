@@ -59,6 +59,24 @@ public sealed class DoctorOutageTests
         Assert.Contains("raise-level", run.Out, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(79, 100, "NOTE      kv: the KV store has 79 MiB, of which 1 MiB are history. That is 79% of the limit of 100 MiB on s1")]
+    [InlineData(80, 100, "WARNING   kv: the KV store has 80 MiB")]
+    [InlineData(99, 100, "CRITICAL  kv: the KV store has 99 MiB")]
+    [InlineData(99, 100, "on s1. Writes that would exceed it are rejected. Delete keys")]
+    [InlineData(99, 400, "99% of the limit of 100 MiB on s2. The leader does not enforce that limit")]
+    [InlineData(99, 0, "99% of the limit of 100 MiB on s2. The leader does not enforce that limit")]
+    public async Task Size_of_the_KV_store_is_compared_with_the_lowest_limit(int sizeMiB, int leaderLimitMiB, string expected)
+    {
+        using StubAgent agent = DoctorStubs.CreateAgent(Describe("s1", "10.0.0.1", leaderLimitMiB), Describe("s2", "10.0.0.2", 100));
+        Assert.Contains(expected, (await agent.Run("doctor", "-only=kv")).Out, StringComparison.Ordinal);
+
+        string Describe(string name, string address, int limitMiB) => DoctorStubs.Voter(name).Replace(
+            "\"Report\":{",
+            $$""" "Address":"{{address}}:8300","Report":{"KVStoreBytes":{{sizeMiB << 20}},"KVHistoryBytes":1048576,"KVStoreLimitBytes":{{limitMiB << 20}}, """,
+            StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Plain_HTTP_to_an_HTTPS_port_is_named()
     {

@@ -90,7 +90,7 @@ public sealed class KvReplicatorTests : IAsyncLifetime
     [Fact]
     public async Task Replicated_and_excluded_writes_are_not_local_writes()
     {
-        var destination = new KvDestination(_rule, _fixture.Secondary.Store, _fixture.Secondary.Commands);
+        var destination = new KvDestination(_rule, _fixture.Secondary.Store, _fixture.Secondary.Commands, _fixture.Secondary.KvQuota);
         var entry = new DirEntry { Key = "dst/c"u8.ToArray() };
         Assert.Null(await destination.WriteAsync([[new TxnOp { Kv = new(KvsOp.Set, entry) }]], default));
         await WriteLocalAsync("dst/local/own");
@@ -214,6 +214,26 @@ public sealed class KvReplicatorTests : IAsyncLifetime
         _fixture.Secondary.Datacenters.Offline.Clear();
         await SyncAsync();
         Expect("b");
+    }
+
+    [Fact]
+    public async Task Full_store_stops_replication_until_the_source_deletes_keys()
+    {
+        _fixture.Secondary.KvQuota.ConfiguredLimit = 1_000_000;
+        await _fixture.PutAsync("/v1/kv/src/old", new string('v', 500_000));
+        await SyncAsync();
+        foreach (string key in (string[])["x", "y", "z"]) await _fixture.PutAsync($"/v1/kv/src/{key}", new string('v', 400_000));
+        await _replicator.ReplicateAsync(default);
+        Assert.StartsWith("failed to write the keys: KV store is full", _replicator.Status.Error, StringComparison.Ordinal);
+        Expect("a b old x");
+
+        // Neither the commit of z nor the write of y before the delete of the old key fits.
+        await _fixture.DeleteAsync("/v1/kv/src/z");
+        await _fixture.PutAsync("/v1/kv/src/z", new string('v', 150_000));
+        await _fixture.DeleteAsync("/v1/kv/src/old");
+        await _replicator.ReplicateAsync(default);
+        await SyncAsync();
+        Expect("a b x y z");
     }
 
     private void Expect(string keys, int retained = 0, string reason = "") =>

@@ -113,14 +113,16 @@ internal sealed class KvHistoryService(IServerContext server, BlockingQuery quer
         if (request.DryRun || !server.Store.Current.HasKvHistory)
             return await queries.RunAsync(new KvHistoryQuery(), request, static (state, query, _) => Preview(state, query));
         long start = Stopwatch.GetTimestamp();
-        ProposalResult result = await ProposeAsync(request with { Op = KvHistoryRequest.Rollback }, attempt);
+        request = request with { Op = KvHistoryRequest.Rollback, Now = Now };
+        using KvStoreQuota.Reservation space = server.KvQuota.ReserveRollback(request);
+        if (space.Error is { } full) return RpcResult<KvRollbackResult>.Fail(full);
+        ProposalResult result = await commands.ProposeAsync(request, attempt);
         if (ProposalError.Describe(result) is { } error) return RpcResult<KvRollbackResult>.Fail(error);
         server.Metrics.MeasureSince("kvs.rollback", start);
         return RpcResult<KvRollbackResult>.Ok((KvRollbackResult)result.Value!);
     }
 
-    private ValueTask<ProposalResult> ProposeAsync(KvHistoryRequest request, WriteAttempt attempt = default) =>
-        commands.ProposeAsync(request with { Now = Now }, attempt);
+    private ValueTask<ProposalResult> ProposeAsync(KvHistoryRequest request) => commands.ProposeAsync(request with { Now = Now });
 
     private static QueryOutcome<KvRollbackResult> Preview(ClusterState state, KvHistoryRequest request)
     {

@@ -38,6 +38,8 @@ internal sealed class KvsService(IServerContext server, BlockingQuery queries, C
         // A lock delay that began after the first attempt does not change the result of a retry.
         if (IsDelayed(server.Store, request.Op, request.DirEnt)) return commands.FindResult(request) is { } first ? ToReply(first) : false;
         if (request.DirEnt.Expiry is not null) request = request with { DirEnt = KvTtl.Stamp(request.DirEnt, server.Time) };
+        using KvStoreQuota.Reservation space = server.KvQuota.Reserve(request);
+        if (space.Error is { } full) return commands.FindResult(request) is { } earlier ? ToReply(earlier) : RpcResult<bool>.Fail(full);
         ProposalResult result = await commands.ProposeAsync(request);
         _applied.RecordSince(start);
         return ToReply(result);

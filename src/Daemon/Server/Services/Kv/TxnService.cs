@@ -42,9 +42,14 @@ internal sealed class TxnService(
             if (first is null) return RpcResult<TxnResponse>.Ok(errors);
         }
 
+        TxnRequest prepared = request with { Ops = ops };
+        using KvStoreQuota.Reservation space = first is null ? server.KvQuota.Reserve(prepared) : default;
+        // A full store fails the request and not an operation, because clients take those errors for conflicts and retry immediately.
+        if (space.Error is { } full && (first = commands.FindResult(request)) is null) return RpcResult<TxnResponse>.Fail(full);
+
         // Reads need no permission, so a transaction without writes must not reach the log.
         ProposalResult result = first ?? await (ops.Any(IsWrite)
-            ? server.NodeSpellings.ProposeAsync(request with { Ops = ops }, commands) : ReadConsistentAsync(ops));
+            ? server.NodeSpellings.ProposeAsync(prepared, commands) : ReadConsistentAsync(ops));
         _applied.RecordSince(start);
         if (ProposalError.Describe(result) is { } error) return RpcResult<TxnResponse>.Fail(ApplyPrefix + error);
         if (result.Value is not TxnResponse response)

@@ -1,0 +1,145 @@
+using Consul.Fast.Consensus;
+using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Net;
+using Consul.Fast.Net.Metrics;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.Records;
+using Consul.Fast.Storage.State;
+using Microsoft.Extensions.Logging;
+
+namespace Consul.Fast.Daemon.Server;
+
+/// <summary>
+/// Rejects writes that would grow the KV store beyond its limit. The leader calls it after authorization and before the proposal, so
+/// committed entries and restores are never affected. Thread safe.
+/// </summary>
+/// <remarks>
+/// A write reserves its growth until it is applied, so concurrent writes cannot exceed the limit together. Far from the limit it reserves
+/// an upper bound, which needs no lookup or allocation. Near the limit, a trial run finds the real growth. Locks with small values may use
+/// further space above the limit, or above the size at which this leader found the store.
+/// </remarks>
+/// <param name="defaultLimit">The limit in bytes unless the configuration sets one.</param>
+internal sealed partial class KvStoreQuota(
+    StateStore store, IConsensus consensus, long defaultLimit, TimeProvider time, IMetrics metrics, ILogger logger)
+{
+    /// <summary>The largest value of a small lock. The output chunks of <c>exec</c> have this size.</summary>
+    internal const int LockValueMax = 4096;
+
+    /// <summary>Small locks may exceed the limit by this fraction of it.</summary>
+    private const int LockSpaceDivisor = 8;
+
+    private readonly Lock _gate = new();
+    private readonly LogThrottle _rejectionLog = LogThrottle.OncePer(TimeSpan.FromMinutes(1), time);
+
+    /// <summary>The bytes that the writes in flight have reserved.</summary>
+    private long _reserved;
+
+    /// <summary>Where the space for locks starts: the smallest size seen in <see cref="_period"/>, but at least the limit.</summary>
+    private long _lockSpaceStart;
+
+    /// <summary>When one of these changes, the store can be far above the limit without any lock having caused that.</summary>
+    private (ulong Term, ulong RestoreIndex, long Limit) _period;
+
+    /// <inheritdoc cref="LimitConfig.KvMaxStoreSize"/>
+    public long ConfiguredLimit { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>The limit in bytes; 0 if there is none.</summary>
+    public long Limit => ConfiguredLimit is not 0 and var configured ? Math.Max(configured, 0) : defaultLimit;
+
+    public Reservation Reserve(KvsRequest request) => Reserve(request, default(Demand).With(request.Op, request.DirEnt));
+
+    public Reservation Reserve(TxnRequest request)
+    {
+        Demand demand = default;
+        for (int i = 0; i < request.Ops.Count; i++)
+        {
+            if (request.Ops[i].Kv is { } kv) demand = demand.With(kv.Verb, kv.DirEnt);
+        }
+
+        return Reserve(request, demand);
+    }
+
+    /// <summary>A rollback's request does not show its size, so it always needs a trial run.</summary>
+    public Reservation ReserveRollback(KvHistoryRequest request) =>
+        Reserve(request, new Demand(long.MaxValue, HasData: true, HasLargeValue: true));
+
+    private Reservation Reserve<T>(T request, Demand demand)
+        where T : class, ICommandRequest
+    {
+        long limit = Limit;
+        if (demand.MaxBytes == 0 || limit == 0) return default;
+        lock (_gate)
+        {
+            // Upper bounds take at most half of the free space, so that a burst of rewrites cannot make the store look full.
+            long reserved = Volatile.Read(ref _reserved);
+            if (demand.MaxBytes <= ((limit - KvStoreSize.Measure(store.Current)) / 2) - reserved) return Grant(demand.MaxBytes);
+        }
+
+        var command = new LevelBuffer();
+        CommandCodec.Encode(request, command);
+        KvGrowth growth = KvStoreSize.MeasureGrowth(store.Current, command.WrittenSpan);
+        long bytes = growth.RowBytes + growth.HistoryBytes;
+        // History must not keep a client from acquiring or releasing an existing lock.
+        if (bytes <= 0 || (!demand.HasData && growth.RowBytes <= 0)) return default;
+        return ReserveExactly(bytes, limit, isSmallLock: demand is { HasData: false, HasLargeValue: false });
+    }
+
+    private Reservation ReserveExactly(long bytes, long limit, bool isSmallLock)
+    {
+        long size;
+        lock (_gate)
+        {
+            // A write is published before it is released, so this order counts it at least once.
+            long reserved = Volatile.Read(ref _reserved);
+            ClusterState state = store.Current;
+            size = KvStoreSize.Measure(state);
+            (ulong, ulong, long) period = (consensus.Status.Term, state.LastRestoreIndex(watches: null), limit);
+            _lockSpaceStart = Math.Max(limit, period == _period ? Math.Min(_lockSpaceStart, size) : size);
+            _period = period;
+            long excess = size + reserved + bytes - (isSmallLock ? _lockSpaceStart : limit);
+            if (excess <= (isSmallLock ? limit / LockSpaceDivisor : 0)) return Grant(bytes);
+        }
+
+        metrics.IncrCounter("kvs.store.rejected");
+        if (_rejectionLog.ShouldLog()) LogRejected(logger, size, KvStoreSize.MeasureHistory(store.Current), limit);
+        return new Reservation(quota: null, bytes: 0, KvLimits.DescribeFullStore(limit));
+    }
+
+    private Reservation Grant(long bytes)
+    {
+        Interlocked.Add(ref _reserved, bytes);
+        return new Reservation(this, bytes, error: null);
+    }
+
+    [LoggerMessage(7810, LogLevel.Error,
+        "KV store is full, rejecting writes that grow it; delete keys or history, add memory, or raise " + LimitConfig.KvMaxStoreSizeKey
+        + ": bytes={Bytes} history_bytes={HistoryBytes} limit={Limit}")]
+    private static partial void LogRejected(ILogger logger, long bytes, long historyBytes, long limit);
+
+    /// <summary>The space of one write. Must be disposed exactly once, after the write was applied or has failed.</summary>
+    public readonly struct Reservation(KvStoreQuota? quota, long bytes, string? error) : IDisposable
+    {
+        /// <summary>Why the write must not be proposed; null if it may.</summary>
+        public string? Error => error;
+
+        public void Dispose()
+        {
+            if (quota is not null) Interlocked.Add(ref quota._reserved, -bytes);
+        }
+    }
+
+    /// <summary>What a request shows about the entries that it stores.</summary>
+    /// <param name="MaxBytes">The upper bound of the growth; 0 if the request only reads or deletes.</param>
+    /// <param name="HasData">Whether an entry is neither a lock nor the state of a semaphore.</param>
+    /// <param name="HasLargeValue">Whether a value exceeds <see cref="LockValueMax"/>.</param>
+    private readonly record struct Demand(long MaxBytes, bool HasData, bool HasLargeValue)
+    {
+        public Demand With(string op, DirEntry entry)
+        {
+            if (op is not (KvsOp.Set or KvsOp.Cas or KvsOp.Lock or KvsOp.Unlock)) return this;
+            bool isLock = op is KvsOp.Lock or KvsOp.Unlock || (op == KvsOp.Cas && entry.Flags == KvLimits.SemaphoreFlags);
+            return new(MaxBytes + KvStoreSize.GetMaxGrowth(entry), HasData || !isLock, HasLargeValue || entry.Value?.Length > LockValueMax);
+        }
+    }
+}

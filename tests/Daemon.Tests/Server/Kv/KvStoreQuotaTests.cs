@@ -1,0 +1,219 @@
+using System.Text;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Server;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.Records;
+using Consul.Fast.Storage.State;
+
+namespace Consul.Fast.Daemon.Tests.Server;
+
+/// <summary>The size limit of the KV store, on a store that starts with one key of 80,000 bytes.</summary>
+public sealed class KvStoreQuotaTests : IAsyncLifetime
+{
+    private const int Length = 80_000;
+
+    private TestServer _server = null!;
+
+    private long Size => KvStoreSize.Measure(_server.Store.Current);
+
+    public async Task InitializeAsync()
+    {
+        _server = await TestServer.StartAsync();
+        await AcceptAsync("/v1/kv/big", Value(Length));
+    }
+
+    public async Task DisposeAsync() => await _server.DisposeAsync();
+
+    [Fact]
+    public async Task Writes_that_grow_a_full_store_are_rejected_until_a_key_is_deleted()
+    {
+        string session = await _server.CreateSessionAsync();
+        await AcceptAsync($"/v1/kv/lock?acquire={session}");
+        FillUp();
+        int proposals = _server.Raft.Proposals;
+        await RejectAsync("/v1/kv/new");
+        await RejectAsync("/v1/kv/new?cas=0");
+        await RejectAsync("/v1/kv/new?ttl=1h");
+        await RejectAsync("/v1/kv/big", Value(Length + 1));
+        await RejectAsync($"/v1/kv/new?acquire={session}", Value(KvStoreQuota.LockValueMax + 1));
+        await RejectAsync($"/v1/kv/lock?release={session}", Value(KvStoreQuota.LockValueMax + 1));
+        await RejectAsync("/v1/txn", $"[{Op("set", "new")}]");
+        await RejectAsync("/v1/txn", $"[{Op("lock", "other", session: session)},{Op("set", "new")}]");
+        Assert.Equal(proposals, _server.Raft.Proposals);
+        Assert.Equal(200, (await _server.DeleteAsync("/v1/kv/big")).Status);
+        await AcceptAsync("/v1/kv/new", Value(Length / 2));
+    }
+
+    [Fact]
+    public async Task Everything_else_continues_far_above_the_limit()
+    {
+        await AcceptAsync("/v1/kv/ttl?ttl=1h", "1");
+        _server.KvQuota.ConfiguredLimit = Length / 4;
+        string session = await _server.CreateSessionAsync();
+        await AcceptAsync("/v1/kv/big", Value(Length, 'w'));
+        await AcceptAsync("/v1/kv/big?ttl=1h", Value(Length - 1));
+        await AcceptAsync("/v1/kv-refresh/ttl");
+        await AcceptAsync($"/v1/kv/big?acquire={session}", Value(Length - 1));
+        await AcceptAsync($"/v1/kv/lock?acquire={session}", "me");
+        await AcceptAsync($"/v1/kv/lock?release={session}", "nobody");
+        await AcceptAsync($"/v1/kv/semaphore/.lock?cas=0&flags={KvLimits.SemaphoreFlags}", """{"Limit":2}""");
+        await AcceptAsync("/v1/txn", $"[{Op("lock", "other", session: session)},{Op("get", "ttl")}]");
+        await AcceptAsync("/v1/catalog/register", """{"Node":"m","Address":"10.0.0.1"}""");
+        Assert.Equal("false", (await AcceptAsync("/v1/kv/ttl?cas=0", Value(100))).Body.Trim());
+        await RejectAsync("/v1/kv/new");
+    }
+
+    [Fact]
+    public async Task Transaction_is_judged_by_its_net_growth()
+    {
+        FillUp();
+        await RejectAsync("/v1/txn", $"[{Op("delete", "big")},{Op("delete", "big")},{Op("set", "a", Length)},{Op("set", "b", Length)}]");
+        await RejectAsync("/v1/txn", $"[{Op("delete", "big")},{Op("set", "big", Length)},{Op("set", "a")}]");
+        await AcceptAsync("/v1/txn", $"[{Op("set", "new", Length)},{Op("delete-tree", "b")}]");
+    }
+
+    [Fact]
+    public async Task Locks_on_new_keys_stop_at_an_eighth_above_the_limit()
+    {
+        string session = await _server.CreateSessionAsync();
+        long limit = FillUp();
+        int count = 0;
+        while (count < 1000 && (await _server.PutAsync($"/v1/kv/locks/{count}?acquire={session}", "me")).Status == 200) count++;
+        Assert.InRange(Size - limit, (limit / 8) - 300, (limit / 8) + 300);
+        await RejectAsync($"/v1/kv/locks/new?acquire={session}", Value(1000));
+        await AcceptAsync($"/v1/kv/locks/0?release={session}", "me");
+        await AcceptAsync($"/v1/kv/locks/0?acquire={session}", "me");
+    }
+
+    [Fact]
+    public void Writes_in_flight_share_the_free_space()
+    {
+        _server.KvQuota.ConfiguredLimit = Size + 100_000;
+        KvStoreQuota.Reservation[] writes = [.. Enumerable.Range(0, 20).Select(n => _server.KvQuota.Reserve(Set($"new/{n}", 10_000)))];
+        Assert.Equal(9, writes.Count(static write => write.Error is null));
+        foreach (KvStoreQuota.Reservation write in writes) write.Dispose();
+        Assert.Null(_server.KvQuota.Reserve(Set("new", 99_000)).Error);
+    }
+
+    [Fact]
+    public void Rewrites_in_flight_do_not_fill_the_store()
+    {
+        _server.KvQuota.ConfiguredLimit = Size + 1_000_000;
+        for (int i = 0; i < 50; i++) Assert.Null(_server.KvQuota.Reserve(Set("big", Length)).Error);
+        Assert.Null(_server.KvQuota.Reserve(Set("new", 400_000)).Error);
+    }
+
+    [Fact]
+    public async Task History_counts_until_its_rule_is_deleted()
+    {
+        await AcceptAsync("/v1/operator/kv-history/");
+        string session = await _server.CreateSessionAsync();
+        await AcceptAsync($"/v1/kv/lock?acquire={session}", "me");
+        await AcceptAsync("/v1/kv/ttl?ttl=1h", "1");
+        await AcceptAsync("/v1/kv/big", Value(Length, 'w'));
+        Assert.InRange(FillUp(), 2 * Length, 3 * Length);
+        await RejectAsync("/v1/kv/big", Value(Length));
+        await AcceptAsync("/v1/kv/big", Value(Length, 'w'));
+        await AcceptAsync("/v1/kv/ttl?ttl=1h", "1");
+        await AcceptAsync($"/v1/kv/lock?release={session}");
+        Assert.Equal(200, (await _server.DeleteAsync("/v1/kv/big")).Status);
+        await RejectAsync("/v1/kv/new");
+        await RejectAsync("/v1/kv-rollback/big?at=previous");
+        await AcceptAsync("/v1/kv-rollback/big?at=previous&dry-run");
+        Assert.Equal(200, (await _server.DeleteAsync("/v1/operator/kv-history/")).Status);
+        await AcceptAsync("/v1/kv/big", Value(Length));
+    }
+
+    [Theory]
+    [InlineData("""{"MaxVersions":2}""")]
+    [InlineData("""{"MaxBytes":200000}""")]
+    public async Task Rewrites_continue_once_the_history_has_stopped_growing(string rule)
+    {
+        await AcceptAsync("/v1/operator/kv-history/", rule);
+        foreach (char letter in "abc") await AcceptAsync("/v1/kv/big", Value(Length, letter));
+        long limit = FillUp();
+        foreach (char letter in "def") await AcceptAsync("/v1/kv/big", Value(Length, letter));
+        await AcceptAsync("/v1/kv-rollback/big?at=previous");
+        Assert.Equal(limit, Size);
+    }
+
+    [Fact]
+    public async Task Restore_is_accepted_with_the_same_size_and_leaves_space_for_locks()
+    {
+        await AcceptAsync("/v1/operator/kv-history/");
+        await AcceptAsync("/v1/kv/big?ttl=1h", Value(Length, 'w'));
+        await AcceptAsync("/v1/kv/deleted");
+        await _server.DeleteAsync("/v1/kv/deleted");
+        string session = await _server.CreateSessionAsync();
+        await AcceptAsync($"/v1/kv/lock?acquire={session}");
+        long size = Size;
+        byte[] snapshot = await _server.Http.Client.GetByteArrayAsync(new Uri("/v1/snapshot", UriKind.Relative));
+        await _server.DeleteAsync("/v1/operator/kv-history/");
+        await _server.DeleteAsync("/v1/kv/?recurse");
+        _server.KvQuota.ConfiguredLimit = Length / 4;
+        await RejectAsync("/v1/kv/big", Value(Length));
+
+        Assert.Equal(200, (await _server.PutAsync("/v1/snapshot", snapshot)).Status);
+
+        Assert.Equal(size, Size);
+        await RejectAsync("/v1/kv/new");
+        await AcceptAsync($"/v1/kv/new?acquire={session}");
+    }
+
+    [Theory]
+    [InlineData("/v1/kv/new", "1")]
+    [InlineData("/v1/txn", """[{"KV":{"Verb":"set","Key":"new"}}]""")]
+    public async Task Retry_of_an_applied_write_gets_its_first_result(string target, string body)
+    {
+        Reply first = await SendAsync();
+        await _server.DeleteAsync("/v1/kv/new");
+        FillUp();
+        Reply retry = await SendAsync();
+        Assert.Equal((200, first.Body), (retry.Status, retry.Body));
+
+        Task<Reply> SendAsync() => _server.SendAsync(HttpMethod.Put, target, Encoding.UTF8.GetBytes(body), ("Idempotency-Key", "once"));
+    }
+
+    [Fact]
+    public async Task Negative_limit_turns_the_check_off()
+    {
+        _server.KvQuota.ConfiguredLimit = -1;
+        Assert.Equal(0, _server.KvQuota.Limit);
+        await AcceptAsync("/v1/kv/new", Value(Length));
+    }
+
+    [Fact]
+    public async Task Check_does_not_allocate_far_from_the_limit()
+    {
+        await AcceptAsync("/v1/operator/kv-history/");
+        KvsRequest request = Set("new", 100);
+        _server.KvQuota.Reserve(request).Dispose();
+        long before = GC.GetAllocatedBytesForCurrentThread();
+        _server.KvQuota.Reserve(request).Dispose();
+        Assert.Equal(before, GC.GetAllocatedBytesForCurrentThread());
+    }
+
+    private static string Value(int length, char letter = 'v') => new(letter, length);
+
+    private static KvsRequest Set(string key, int length) =>
+        new() { Op = KvsOp.Set, DirEnt = new DirEntry { Key = Encoding.UTF8.GetBytes(key), Value = new byte[length] } };
+
+    private static string Op(string verb, string key, int length = 0, string session = "") =>
+        $$$"""{"KV":{"Verb":"{{{verb}}}","Key":"{{{key}}}","Value":"{{{Convert.ToBase64String(new byte[length])}}}","Session":"{{{session}}}"}}""";
+
+    /// <summary>Sets the limit to the current size, and returns it.</summary>
+    private long FillUp() => _server.KvQuota.ConfiguredLimit = Size;
+
+    private async Task<Reply> AcceptAsync(string target, string body = "")
+    {
+        Reply reply = await _server.PutAsync(target, body);
+        Assert.True(reply.Status == 200, $"{target}: {reply.Status} {reply.Body}");
+        return reply;
+    }
+
+    private async Task RejectAsync(string target, string body = "")
+    {
+        Reply reply = await _server.PutAsync(target, body);
+        Assert.Equal((507, KvLimits.DescribeFullStore(_server.KvQuota.Limit)), (reply.Status, reply.Body));
+    }
+}
