@@ -6,21 +6,17 @@ namespace Consul.Fast.Storage.State;
 /// <summary>Estimates the memory of the KV store, and what a write adds to it.</summary>
 public static class KvStoreSize
 {
-    /// <summary>What <see cref="ClusterState.KvBytes"/> counts for a row besides its key and value.</summary>
-    private const int RowBytes = 50;
-
-    /// <summary>The objects and index rows of one lock, or of one TTL.</summary>
-    private const int LockOrTtlBytes = 200;
+    /// <summary>More than a row and its history record together need besides their keys and values.</summary>
+    private const int OverheadMax = 1024;
 
     /// <summary>Less than any row, so that a deletion without history always frees space.</summary>
     private const int TombstoneBytes = 48;
 
-    /// <summary>Returns the size of the keys with their locks, TTLs, tombstones and history. Does not walk them or allocate.</summary>
+    /// <summary>Returns the size of the keys with their tombstones and history. Does not walk them or allocate.</summary>
     public static long Measure(ClusterState state)
     {
         ArgumentNullException.ThrowIfNull(state);
-        return state.KvBytes + MeasureHistory(state) + ((long)state.Tables.Tombstones.Count * TombstoneBytes)
-            + (((long)state.Tables.KvBySession.Count + state.KvTtlCount) * LockOrTtlBytes);
+        return state.KvBytes + MeasureHistory(state) + ((long)state.Tables.Tombstones.Count * TombstoneBytes);
     }
 
     /// <summary>Returns the part of <see cref="Measure"/> that is history.</summary>
@@ -32,12 +28,11 @@ public static class KvStoreSize
         return bytes;
     }
 
-    /// <summary>Returns the most that storing an entry adds in any state: a row with a lock, a TTL and a history record.</summary>
+    /// <summary>Returns the most that storing an entry adds in any state. A history record holds the key twice.</summary>
     public static long GetMaxGrowth(DirEntry entry)
     {
         ArgumentNullException.ThrowIfNull(entry);
-        DirEntryView view = DirEntryView.From(entry);
-        return MeasureRow(view) + (2 * LockOrTtlBytes) + KvHistoryRecord.OverheadBytes + (2 * view.Key.Length);
+        return OverheadMax + (3L * entry.Key.Length) + (entry.Value?.Length ?? 0);
     }
 
     /// <summary>Applies a command to a scratch copy of the state, and returns what it adds.</summary>
@@ -48,20 +43,12 @@ public static class KvStoreSize
         ulong index = state.LastIndex + 1;
         var edit = new StateEdit(state.Tables) { CommandIndex = index };
         RaftCommands.Apply(edit, index, command);
-        long rowBytes = 0;
-        bool changesValue = false;
-        foreach (KvChange change in edit.KvChanges)
-        {
-            if (change.Before is { } before) rowBytes -= MeasureRow(DirEntryView.From(before));
-            if (change.After is { } after) rowBytes += MeasureRow(DirEntryView.From(after));
-            changesValue |= change is not { Before: { } replaced, After: { } stored }
-                || !DirEntryView.From(replaced).Value.SequenceEqual(DirEntryView.From(stored).Value);
-        }
-
-        return new KvGrowth(rowBytes, changesValue ? MeasureHistoryGrowth(state, edit, index) : 0);
+        long historyBytes = edit.KvChanges.TrueForAll(KeepsValue) ? 0 : MeasureHistoryGrowth(state, edit, index);
+        return new KvGrowth(edit.Kv.Freeze().Bytes - state.KvBytes, historyBytes);
     }
 
-    private static long MeasureRow(in DirEntryView entry) => (long)RowBytes + entry.Key.Length + entry.Value.Length;
+    private static bool KeepsValue(KvChange change) =>
+        change is { Before: { } before, After: { } after } && before.Value.SequenceEqual(after.Value);
 
     private static long MeasureHistoryGrowth(ClusterState state, StateEdit edit, ulong index)
     {
@@ -79,6 +66,6 @@ public static class KvStoreSize
 }
 
 /// <summary>The bytes that a command adds to the KV store; negative if it frees them.</summary>
-/// <param name="RowBytes">In the current keys and values.</param>
+/// <param name="RowBytes">In the current keys, with their values, locks and TTLs.</param>
 /// <param name="HistoryBytes">In the history; 0 if no value changes, as when a TTL is renewed.</param>
 public readonly record struct KvGrowth(long RowBytes, long HistoryBytes);

@@ -145,6 +145,7 @@ public sealed class MeasuredPartsTests
         Assert.Equal(0, Gauge("consul.consul.members.clients"));
         Assert.Equal((2.0, 1.0), (Gauge("consul.state.nodes"), Gauge("consul.members.servers")));
         Assert.Equal((2.0, 0.0), (Gauge("consul.state.billable_service_instances"), Gauge("consul.state.peerings")));
+        Assert.Equal((52.0, 1073741824.0), (Gauge("consul.kvs.store.bytes", ""), Gauge("consul.kvs.store.limit_bytes", "")));
         Assert.Equal(1, Gauge("consul.server.isLeader", ""));
         Assert.Equal(0, Gauge("consul.session_ttl.active", ""));
         Assert.Equal(0, Gauge("consul.rpc.queries_blocking", ""));

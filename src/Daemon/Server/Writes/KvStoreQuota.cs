@@ -80,7 +80,7 @@ internal sealed partial class KvStoreQuota(
         CommandCodec.Encode(request, command);
         KvGrowth growth = KvStoreSize.MeasureGrowth(store.Current, command.WrittenSpan);
         long bytes = growth.RowBytes + growth.HistoryBytes;
-        // History must not keep a client from acquiring or releasing an existing lock.
+        // History must not keep a client from acquiring or releasing a lock that needs no further space.
         if (bytes <= 0 || (!demand.HasData && growth.RowBytes <= 0)) return default;
         return ReserveExactly(bytes, limit, isSmallLock: demand is { HasData: false, HasLargeValue: false });
     }

@@ -29,17 +29,19 @@ public sealed class KvStoreQuotaTests : IAsyncLifetime
     {
         string session = await _server.CreateSessionAsync();
         await AcceptAsync($"/v1/kv/lock?acquire={session}");
+        await AcceptAsync("/v1/kv/small");
         FillUp();
         int proposals = _server.Raft.Proposals;
         await RejectAsync("/v1/kv/new");
         await RejectAsync("/v1/kv/new?cas=0");
-        await RejectAsync("/v1/kv/new?ttl=1h");
+        await RejectAsync("/v1/kv/small?ttl=1h");
         await RejectAsync("/v1/kv/big", Value(Length + 1));
         await RejectAsync($"/v1/kv/new?acquire={session}", Value(KvStoreQuota.LockValueMax + 1));
         await RejectAsync($"/v1/kv/lock?release={session}", Value(KvStoreQuota.LockValueMax + 1));
         await RejectAsync("/v1/txn", $"[{Op("set", "new")}]");
         await RejectAsync("/v1/txn", $"[{Op("lock", "other", session: session)},{Op("set", "new")}]");
         Assert.Equal(proposals, _server.Raft.Proposals);
+        Assert.Equal(8, _server.Metrics.All().Single(static series => series.Name == "consul.kvs.store.rejected").ReadTotals().Total);
         Assert.Equal(200, (await _server.DeleteAsync("/v1/kv/big")).Status);
         await AcceptAsync("/v1/kv/new", Value(Length / 2));
     }
@@ -56,6 +58,7 @@ public sealed class KvStoreQuotaTests : IAsyncLifetime
         await AcceptAsync($"/v1/kv/big?acquire={session}", Value(Length - 1));
         await AcceptAsync($"/v1/kv/lock?acquire={session}", "me");
         await AcceptAsync($"/v1/kv/lock?release={session}", "nobody");
+        await AcceptAsync($"/v1/kv/ttl?acquire={session}", "1");
         await AcceptAsync($"/v1/kv/semaphore/.lock?cas=0&flags={KvLimits.SemaphoreFlags}", """{"Limit":2}""");
         await AcceptAsync("/v1/txn", $"[{Op("lock", "other", session: session)},{Op("get", "ttl")}]");
         await AcceptAsync("/v1/catalog/register", """{"Node":"m","Address":"10.0.0.1"}""");
@@ -79,8 +82,8 @@ public sealed class KvStoreQuotaTests : IAsyncLifetime
         long limit = FillUp();
         int count = 0;
         while (count < 1000 && (await _server.PutAsync($"/v1/kv/locks/{count}?acquire={session}", "me")).Status == 200) count++;
-        Assert.InRange(Size - limit, (limit / 8) - 300, (limit / 8) + 300);
-        await RejectAsync($"/v1/kv/locks/new?acquire={session}", Value(1000));
+        Assert.InRange(Size - limit, (limit / 8) - 400, limit / 8);
+        await RejectAsync($"/v1/kv/locks/new?acquire={session}");
         await AcceptAsync($"/v1/kv/locks/0?release={session}", "me");
         await AcceptAsync($"/v1/kv/locks/0?acquire={session}", "me");
     }
