@@ -18,6 +18,7 @@ public sealed class KvStoreLimitTests
 
         Assert.Equal((9, 31), (responses.Count(static each => each.Status == 200), responses.Count(static each => each.Status == 507)));
         Assert.Single(leader.Log.Split('\n'), static line => line.Contains("KV store is full", StringComparison.Ordinal));
+        Assert.DoesNotContain("KV store is full", client.Log, StringComparison.Ordinal);
         await cluster.PutAsync(client, "last", "1");
         await cluster.UntilAppliedAsync("last", "1");
 

@@ -1,8 +1,8 @@
 using System.Globalization;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Acl;
-using Consul.Fast.Daemon.Agent.Memory;
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Gossip.Membership;

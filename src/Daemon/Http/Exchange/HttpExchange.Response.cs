@@ -109,7 +109,9 @@ internal sealed partial class HttpExchange
         }
         else if (KvLimits.IsStoreFull(error))
         {
+            // The leader logs this error at a limited rate, so that a client's retries do not flood the log.
             Text(StatusCodes.Status507InsufficientStorage, error);
+            return;
         }
         else if (RpcErrors.IsRetryLater(error))
         {
