@@ -35,6 +35,29 @@ public static class KvStoreSize
         return OverheadMax + (3L * entry.Key.Length) + (entry.Value?.Length ?? 0);
     }
 
+    /// <summary>
+    /// Returns the further memory that the history needs to retain a recursive delete. The value of an object is not copied, so it does
+    /// not count.
+    /// </summary>
+    /// <param name="most">The walk ends as soon as the result exceeds this.</param>
+    public static long MeasureTreeDeletion(ClusterState state, ReadOnlySpan<byte> prefix, long most)
+    {
+        ArgumentNullException.ThrowIfNull(state);
+        long bytes = 0;
+        foreach (ByteMapEntry<KvHistoryRule> rule in state.Tables.Generic.Get(KvHistoryTables.Rules).All())
+        {
+            bool isNarrower = rule.Key.StartsWith(prefix);
+            if (!isNarrower && !prefix.StartsWith(rule.Key)) continue;
+            foreach (KvRow row in state.Tables.Kv.WithPrefix(isNarrower ? rule.Key : prefix))
+            {
+                bytes += KvHistoryRecord.OverheadBytes + (2L * row.Key.Length) + (row.IsPacked ? row.Value.Length : 0);
+                if (bytes > most) return bytes;
+            }
+        }
+
+        return bytes;
+    }
+
     /// <summary>Applies a command to a scratch copy of the state, and returns what it adds.</summary>
     /// <exception cref="FatalApplyException">The command is unknown or malformed.</exception>
     public static KvGrowth MeasureGrowth(ClusterState state, ReadOnlySpan<byte> command)

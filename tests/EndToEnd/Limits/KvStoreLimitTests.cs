@@ -27,10 +27,23 @@ public sealed class KvStoreLimitTests
         await server.RestartAsync();
 
         (await WriteAsync(writes)).Expect(507);
+        if (valueLength < 1000) await AssertHistoryCannotTakeTheKeysAsync(server);
         (await server.Api.Delete("/v1/kv/job/?recurse")).Expect(200);
         (await WriteAsync(writes)).Expect(200);
 
         Task<AgentResponse> WriteAsync(int number) => server.Api.Put("/v1/txn", $"[{string.Join(',', Enumerable.Range(0, keysPerWrite)
             .Select(n => $$$"""{"KV":{"Verb":"set","Key":"job/{{{number}}}/{{{n}}}","Value":"{{{value}}}"}}"""))}]");
+    }
+
+    /// <summary>A version needs several times the memory of a small key, so retaining this delete would end the server.</summary>
+    private static async Task AssertHistoryCannotTakeTheKeysAsync(Agent server)
+    {
+        (await server.Api.Put("/v1/operator/kv-history/job/", "")).Expect(200);
+        foreach (string prefix in (string[])["", "job/"])
+            Assert.Contains("delete the history rule first", (await server.Api.Delete($"/v1/kv/{prefix}?recurse")).Expect(507).Text, StringComparison.Ordinal);
+        (await server.Api.Put("/v1/txn", """[{"KV":{"Verb":"delete-tree","Key":"job/"}}]""")).Expect(507);
+        // About a fifth of the keys, which is nearly the most that one request may delete.
+        (await server.Api.Delete("/v1/kv/job/1?recurse")).Expect(200);
+        (await server.Api.Delete("/v1/operator/kv-history/job/")).Expect(200);
     }
 }

@@ -21,6 +21,9 @@ internal static class KvLimits
     public static string DescribeFullStore(long limit) => $"{StoreFull}: the write would grow it beyond {FormatSize(limit)}; "
         + $"delete keys or history, give the servers more memory, or raise {LimitConfig.KvMaxStoreSizeKey}";
 
+    public static string DescribeLargeDeletion(long limit) => $"{StoreFull}: the history would need more than {FormatSize(limit)} "
+        + "to retain this delete; delete the history rule first, or delete smaller prefixes";
+
     public static bool IsStoreFull(string error) => error.Contains(StoreFull, StringComparison.Ordinal);
 
     public static string FormatSize(long bytes) => bytes < 1 << 20

@@ -47,14 +47,20 @@ internal sealed partial class KvStoreQuota(
     /// <summary>The limit in bytes; 0 if there is none.</summary>
     public long Limit => ConfiguredLimit is not 0 and var configured ? Math.Max(configured, 0) : defaultLimit;
 
-    public Reservation Reserve(KvsRequest request) => Reserve(request, default(Demand).With(request.Op, request.DirEnt));
+    /// <summary>
+    /// The most history that the recursive deletes of one request may add. History retains a whole delete, whatever the rule's size, and a
+    /// server that ran out of memory while applying it would do so again at every start.
+    /// </summary>
+    private long DeletionLimit => Math.Max(Limit, defaultLimit);
+
+    public Reservation Reserve(KvsRequest request) => Reserve(request, Add(default, request.Op, request.DirEnt));
 
     public Reservation Reserve(TxnRequest request)
     {
         Demand demand = default;
         for (int i = 0; i < request.Ops.Count; i++)
         {
-            if (request.Ops[i].Kv is { } kv) demand = demand.With(kv.Verb, kv.DirEnt);
+            if (request.Ops[i].Kv is { } kv) demand = Add(demand, kv.Verb, kv.DirEnt);
         }
 
         return Reserve(request, demand);
@@ -64,9 +70,18 @@ internal sealed partial class KvStoreQuota(
     public Reservation ReserveRollback(KvHistoryRequest request) =>
         Reserve(request, new Demand(long.MaxValue, HasData: true, HasLargeValue: true));
 
+    private Demand Add(Demand demand, string op, DirEntry entry)
+    {
+        if (op != KvsOp.DeleteTree || Limit == 0) return demand.With(op, entry);
+        long bytes = KvStoreSize.MeasureTreeDeletion(store.Current, entry.Key, most: DeletionLimit - demand.DeletionBytes);
+        return demand with { DeletionBytes = demand.DeletionBytes + bytes };
+    }
+
     private Reservation Reserve<T>(T request, Demand demand)
         where T : class, ICommandRequest
     {
+        if (demand.DeletionBytes > DeletionLimit)
+            return new Reservation(quota: null, bytes: 0, KvLimits.DescribeLargeDeletion(DeletionLimit));
         long limit = Limit;
         if (demand.MaxBytes == 0 || limit == 0) return default;
         lock (_gate)
@@ -133,13 +148,15 @@ internal sealed partial class KvStoreQuota(
     /// <param name="MaxBytes">The upper bound of the growth; 0 if the request only reads or deletes.</param>
     /// <param name="HasData">Whether an entry is neither a lock nor the state of a semaphore.</param>
     /// <param name="HasLargeValue">Whether a value exceeds <see cref="LockValueMax"/>.</param>
-    private readonly record struct Demand(long MaxBytes, bool HasData, bool HasLargeValue)
+    /// <param name="DeletionBytes">The history that its recursive deletes add.</param>
+    private readonly record struct Demand(long MaxBytes, bool HasData, bool HasLargeValue, long DeletionBytes = 0)
     {
         public Demand With(string op, DirEntry entry)
         {
             if (op is not (KvsOp.Set or KvsOp.Cas or KvsOp.Lock or KvsOp.Unlock)) return this;
             bool isLock = op is KvsOp.Lock or KvsOp.Unlock || (op == KvsOp.Cas && entry.Flags == KvLimits.SemaphoreFlags);
-            return new(MaxBytes + KvStoreSize.GetMaxGrowth(entry), HasData || !isLock, HasLargeValue || entry.Value?.Length > LockValueMax);
+            bool isLarge = entry.Value?.Length > LockValueMax;
+            return new(MaxBytes + KvStoreSize.GetMaxGrowth(entry), HasData || !isLock, HasLargeValue || isLarge, DeletionBytes);
         }
     }
 }

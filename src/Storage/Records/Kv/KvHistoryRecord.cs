@@ -8,7 +8,7 @@ namespace Consul.Fast.Storage.Records;
 public sealed record KvHistoryRecord : ILeveled
 {
     /// <summary>The approximate memory of a record and its table rows, excluding its key and value.</summary>
-    private const int OverheadBytes = 256;
+    internal const int OverheadBytes = 256;
 
     public byte[] Key { get; init; } = [];
 

@@ -3,7 +3,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.Tables;
 
-/// <summary>Fills an empty <see cref="KvTable"/> from a snapshot, whose keys ascend, with one allocation per leaf. Not thread safe.</summary>
+/// <summary>Fills an empty table from a snapshot, whose keys ascend, with one allocation per leaf. Not thread safe.</summary>
 /// <param name="earlier">
 /// The table that is being replaced. It stays in memory until the restore completes, and on a follower or with a backup most keys are
 /// unchanged, so its leaves and entries are shared instead of duplicated.
