@@ -23,6 +23,12 @@ public interface IProcessCalls
     /// </summary>
     void ReleasePages(byte[] array);
 
+    /// <summary>
+    /// Announces that the calling thread is about to use hundreds of kilobytes of the C library's heap, as a compressor does. Once freed,
+    /// that memory stays available to the thread until <see cref="TrimNativeHeap"/>.
+    /// </summary>
+    void PrepareNativeHeap();
+
     /// <summary>Returns the free pages of the C library's heap, which zlib and OpenSSL use, to the OS.</summary>
     void TrimNativeHeap();
 

@@ -1,4 +1,5 @@
 using System.IO.Compression;
+using Consul.Fast.Net.Platform;
 using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Daemon.Http;
@@ -95,7 +96,11 @@ internal static class GzipBody
         }
     }
 
-    private static GZipStream Open(PooledBuffer output) => new(new BufferStream(output), CompressionLevel.Fastest);
+    private static GZipStream Open(PooledBuffer output)
+    {
+        CurrentPlatform.Processes.PrepareNativeHeap();
+        return new GZipStream(new BufferStream(output), CompressionLevel.Fastest);
+    }
 
     private sealed record Compressed(byte[] Body, SharedBytes Gzip);
 }

@@ -35,8 +35,9 @@ internal sealed partial class LinuxProcessCalls : IProcessCalls
         }
     }
 
-    /// <summary>On its own, glibc returns only the free pages at the end of an arena.</summary>
-    public void TrimNativeHeap() => _ = MallocTrim(0);
+    public void PrepareNativeHeap() => NativeHeap.MarkArena();
+
+    public void TrimNativeHeap() => NativeHeap.Trim();
 
     public SpawnedProcess? Start(ProcessLaunch launch, out string failure) => LinuxProcess.Start(launch, out failure);
 
@@ -60,9 +61,6 @@ internal sealed partial class LinuxProcessCalls : IProcessCalls
 
     [LibraryImport("libc", EntryPoint = "madvise")]
     private static partial int Advise(nuint start, nuint length, int advice);
-
-    [LibraryImport("libc", EntryPoint = "malloc_trim")]
-    private static partial int MallocTrim(nuint padding);
 
     [LibraryImport("libc", EntryPoint = "memfd_create", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int CreateMemoryFile(string name, uint flags);

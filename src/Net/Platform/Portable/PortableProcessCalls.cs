@@ -23,6 +23,11 @@ internal sealed class PortableProcessCalls : IProcessCalls
         // The GC releases the pages with the array.
     }
 
+    public void PrepareNativeHeap()
+    {
+        // .NET has no access to that heap.
+    }
+
     public void TrimNativeHeap()
     {
         // .NET has no access to that heap.
