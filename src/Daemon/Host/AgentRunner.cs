@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Threading.Channels;
+using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Agent.Memory;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Files;
@@ -26,7 +27,9 @@ internal sealed class AgentRunner(
         _logger.Running();
         if (HeapState.Limit is > 0 and var limit) _logger.MemoryLimited(limit >> 20);
         await StartupHints.LogAsync(context, process, _logger);
-        using var heap = new HeapMonitor(context.Time);
+        // The multiplier also applies to client agents and to dev mode, whose own timeout is too short for any trim.
+        var rules = new HeapRules(RaftTimings.ForMultiplier(context.Config.Raft.Multiplier).Heartbeat);
+        using var heap = new HeapMonitor(rules, context.Time);
         Task<int> ended = process.Ended;
         while (true)
         {

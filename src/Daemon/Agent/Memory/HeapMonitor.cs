@@ -3,31 +3,29 @@ using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Daemon.Agent.Memory;
 
-/// <summary>Periodically checks the heap and triggers GCs while the agent runs.</summary>
+/// <summary>Periodically checks the heap, triggers GCs and trims the native heap while the agent runs.</summary>
 internal sealed class HeapMonitor : IDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan StartTime = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
-    private readonly HeapRules _rules = new();
+    private readonly HeapRules _rules;
     private readonly ITimer _timer;
 
-    public HeapMonitor(TimeProvider time) =>
+    public HeapMonitor(HeapRules rules, TimeProvider time)
+    {
+        _rules = rules;
         _timer = time.CreateTimer(static state => ((HeapMonitor)state!).Poll(), this, StartTime, Interval);
+    }
 
     public void Dispose() => _timer.Dispose();
 
-    private static void Trim()
-    {
-        GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
-        CurrentPlatform.Processes.TrimNativeHeap();
-    }
-
-    private static void Collect() => GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
+    private static void Trim() => GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
 
     /// <summary>
-    /// Uses low-latency mode only temporarily, because a heap whose values are constantly rewritten would never be compacted in that mode.
+    /// Low-latency mode keeps the GC from pausing all threads to compact a fragmented heap. The mode is only temporary, because a heap
+    /// whose values are constantly rewritten would otherwise never be compacted.
     /// </summary>
     private static void CollectInBackground()
     {
@@ -35,7 +33,7 @@ internal sealed class HeapMonitor : IDisposable
         GCSettings.LatencyMode = GCLatencyMode.SustainedLowLatency;
         try
         {
-            Collect();
+            GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
         }
         finally
         {
@@ -54,13 +52,13 @@ internal sealed class HeapMonitor : IDisposable
                 case HeapAction.Collect:
                     CollectInBackground();
                     break;
-                case HeapAction.CollectOrCompact:
-                    Collect();
-                    break;
                 case HeapAction.Trim:
                     Trim();
                     break;
             }
+
+            // Closed TLS connections and compressors leave free memory that the GC's statistics do not show.
+            CurrentPlatform.Processes.TrimNativeHeap();
         }
         finally
         {

@@ -8,9 +8,6 @@ internal enum HeapAction
     /// <summary>Run a background GC.</summary>
     Collect,
 
-    /// <summary>Run a background GC, unless the GC finds enough fragmentation to pause all threads and compact.</summary>
-    CollectOrCompact,
-
     /// <summary>Compact the heap and return free memory to the OS. Pauses all threads.</summary>
     Trim,
 }
@@ -20,15 +17,17 @@ internal enum HeapAction
 /// deleted would otherwise stay at its peak size forever. The first check runs right after startup, and later checks run at a fixed
 /// interval. Not thread safe.
 /// </summary>
-internal sealed class HeapRules
+/// <param name="heartbeatTimeout">Raft's heartbeat timeout. A trim pauses the agent for at most a quarter of it.</param>
+internal sealed class HeapRules(TimeSpan heartbeatTimeout)
 {
     /// <summary>Less unused memory than this is not worth a GC pause.</summary>
     internal const long WasteMin = 64L << 20;
 
-    /// <summary>
-    /// Maximum live heap size for a trim. Compaction takes about 1 ms per live MiB, and a leader's followers might notice a longer pause.
-    /// </summary>
-    internal const long TrimLiveMax = 256L << 20;
+    /// <summary>A compaction pauses all threads for up to this many milliseconds per live MiB.</summary>
+    internal const int PauseMillisecondsPerMiB = 4;
+
+    /// <summary>The longest pause for a trim, however long the heartbeat timeout, because requests and gossip also wait.</summary>
+    internal const int PauseMillisecondsMax = 1000;
 
     /// <summary>
     /// The fraction of a core above which an agent is busy, so a trim would delay requests. Reads allocate too little to be detected by
@@ -62,6 +61,10 @@ internal sealed class HeapRules
 
     /// <summary>Up to this committed size, a background GC is cheap enough to run under load.</summary>
     internal const long SmallCommittedMax = 128L << 20;
+
+    /// <summary>The largest live size for a trim. A larger heap shrinks only by the regions that a background GC empties.</summary>
+    private readonly long _trimLiveMax =
+        (long)(Math.Min(heartbeatTimeout.TotalMilliseconds / 4, PauseMillisecondsMax) / PauseMillisecondsPerMiB) << 20;
 
     private long _allocated;
     private long _allocatedAtTrim;
@@ -99,13 +102,12 @@ internal sealed class HeapRules
         long waste = heap.Committed - heap.Live;
         bool justifiesPause = waste > Math.Max(WasteMin, isBusy ? BusyWasteFactor * heap.Live : heap.Live);
         // Don't trim under load, because the free memory will be needed again soon.
-        if (justifiesPause && heap.Live <= TrimLiveMax && allocated < waste / 4) return HeapAction.Trim;
+        if (justifiesPause && heap.Live <= _trimLiveMax && allocated < waste / 4) return HeapAction.Trim;
         if (isSettled && _hasCollected && heap.Live <= SmallLiveMax && waste > SmallWasteMin) return HeapAction.Trim;
         if (isSettled && HasPeaked(heap, allocated)) return HeapAction.Collect;
         // Deleted data shows up as free memory only after a GC.
         bool isDue = _sinceFull >= TimeSpan.FromMinutes(1 + (heap.Live / BytesPerMinute));
-        if (!isDue || heap.Committed <= WasteMin) return HeapAction.Nothing;
-        return justifiesPause ? HeapAction.CollectOrCompact : HeapAction.Collect;
+        return isDue && heap.Committed > WasteMin ? HeapAction.Collect : HeapAction.Nothing;
     }
 
     /// <summary>Returns whether the heap has grown by half, and a GC can now measure how much of that growth is still live.</summary>

@@ -6,7 +6,7 @@ public sealed class HeapRulesTests
 {
     private const long MiB = 1L << 20;
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(15);
-    private readonly HeapRules _rules = new();
+    private HeapRules _rules = new(TimeSpan.FromSeconds(5));
     private long _allocated;
     private int _fullCollections;
     private TimeSpan _cpu;
@@ -88,7 +88,7 @@ public sealed class HeapRulesTests
         Assert.Equal(HeapAction.Nothing, Evaluate(committed: 230, live: 100, shareOfCore: 0.02));
         Assert.Equal(HeapAction.Nothing, Evaluate(committed: 230, live: 100, shareOfCore: 0.3));
         Assert.Equal(HeapAction.Collect, Evaluate(committed: 230, live: 100, shareOfCore: 0.3));
-        Assert.Equal(HeapAction.CollectOrCompact, Evaluate(committed: 1000, live: 300, allocated: 300, shareOfCore: 0.3));
+        Assert.Equal(HeapAction.Collect, Evaluate(committed: 1000, live: 300, allocated: 300, shareOfCore: 0.3));
         Assert.Equal(HeapAction.Trim, Evaluate(committed: 230, live: 100, shareOfCore: 0.005));
         Assert.Equal(HeapAction.Trim, Evaluate(committed: 700, live: 30, shareOfCore: 0.3));
     }
@@ -99,7 +99,21 @@ public sealed class HeapRulesTests
         Settle(committed: 9000, live: 2000);
         HeapAction[] actions = [.. EvaluateMany(4 * 60, committed: 9000, live: 2000)];
         Assert.DoesNotContain(HeapAction.Trim, actions);
-        Assert.Equal((4 * 4) - 1, Array.IndexOf(actions, HeapAction.CollectOrCompact));
+        Assert.Equal((4 * 4) - 1, Array.IndexOf(actions, HeapAction.Collect));
+    }
+
+    [Theory]
+    [InlineData(1, 62)]
+    [InlineData(3, 187)]
+    [InlineData(5, 250)]
+    [InlineData(10, 250)]
+    public void Heartbeat_timeout_limits_the_heap_that_is_trimmed(int timeoutSeconds, int largestLive)
+    {
+        _rules = new HeapRules(TimeSpan.FromSeconds(timeoutSeconds));
+        HeapAction[] actions = EvaluateMany(40, committed: 2000, live: largestLive + 1);
+        Assert.DoesNotContain(HeapAction.Trim, actions);
+        Assert.Contains(HeapAction.Collect, actions);
+        Assert.Equal(HeapAction.Trim, Evaluate(committed: 2000, live: largestLive));
     }
 
     [Fact]
