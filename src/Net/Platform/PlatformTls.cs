@@ -11,6 +11,8 @@ public static class PlatformTls
     /// <summary>False if the operating system selects the cipher suites.</summary>
     public static bool CanSelectCipherSuites => !OperatingSystem.IsWindows();
 
+    public static bool UsesOpenSsl => OperatingSystem.IsLinux();
+
     /// <summary>Removes TLS 1.3 on macOS, where .NET cannot serve it, unless no other version remains.</summary>
     [SuppressMessage("Security", "CA5398", Justification = "Narrows the versions that the operator has configured.")]
     public static SslProtocols Restrict(SslProtocols versions)

@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
+using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Net.Tls;
 
@@ -51,7 +52,7 @@ public sealed class TlsHandshake
     /// </summary>
     public async ValueTask<TlsOutcome> RunAsync(Stream transport, CancellationToken cancellation)
     {
-        var stream = new SslStream(transport);
+        SslStream stream = Client is null && PlatformTls.UsesOpenSsl ? new SlicedTlsStream(new(transport)) : new SslStream(transport);
         try
         {
             if (_select is not null) await stream.AuthenticateAsServerAsync(SelectAsync, state: null, cancellation);
