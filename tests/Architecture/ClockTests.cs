@@ -55,6 +55,7 @@ public sealed class ClockTests
         ["src/Net/Buffers/"] = Memory,
         ["src/Net/Tasks/AsyncFrame.cs"] = Memory,
         ["src/Net/Tasks/DetachedTask.cs"] = Memory,
+        ["src/Net/Tls/RecordBatchStream.cs"] = Memory,
         ["src/Daemon/Dns/PendingQuery.cs"] = Memory,
         ["src/Gossip/Wire/Streams/StreamMessageReader.cs"] = Memory,
         ["src/Daemon/Host/ApiRoutes.cs"] = Memory,
