@@ -14,6 +14,14 @@ public sealed class CompareTests
         Assert.Matches(@"\| server switches[^|]*\| ([2-9]|\d{2,}) \|", output);
     }
 
+    [CompareFact]
+    public async Task Longest_read_is_measured_with_keys_instances_and_clients()
+    {
+        string output = await CompareAsync(
+            "pause-keys", "pause-catalog", "pause-clients", "--keys=500", "--instances=100", "--connected-clients=3", "--minutes=0.02");
+        Assert.Equal(3, output.Split("| a read: longest | ").Length - 1);
+    }
+
     /// <summary>The pool exceeds the backlog of pool events, and a tenth of it the leader's batch of node updates.</summary>
     [CompareFact]
     [Trait("Suite", "Timed")]
