@@ -9,7 +9,7 @@ using Consul.Fast.Net.Tls;
 namespace Consul.Fast.Net.Tests.Tls;
 
 /// <summary>Checks how the server side of a TLS connection writes.</summary>
-public sealed class SlicedTlsStreamTests : IAsyncLifetime
+public sealed class SlicedTlsStreamTests : IAsyncLifetime, IDisposable
 {
     private const int Slice = SlicedTlsStream.SliceBytes;
     private const int BulkSlice = SlicedTlsStream.BulkSliceBytes;
@@ -38,6 +38,8 @@ public sealed class SlicedTlsStreamTests : IAsyncLifetime
         await _client.DisposeAsync();
         await _server.DisposeAsync();
     }
+
+    public void Dispose() => _transport.Dispose();
 
     [Theory]
     [InlineData(1, 1, 1)]
