@@ -16,7 +16,7 @@ public sealed class StartMemoryTests
     {
         using Agent agent = await Agent.StartAsync(new AgentOptions
         {
-            Config = """{"raft_snapshot_interval":"1h"}""",
+            Config = """{"raft_snapshot_interval":"1h","limits":{"kv_max_store_size":-1}}""",
             Environment = HeapLimit.Variables(HeapMiB),
         });
         await HeapLimit.AssertInEffectAsync(agent, HeapMiB);
