@@ -41,6 +41,17 @@ public sealed class RpcOverTcpTests : AsyncDisposableTest
     }
 
     [Fact]
+    public async Task Server_releases_a_reply_that_the_client_abandons()
+    {
+        var settings = new RpcPoolSettings { Datacenter = "dc1", MaxResponseBytes = 1 << 20 };
+        await using var pool = new RpcPool(new RpcDialer(new TcpDialer(pool: _blocks)), settings, _timers, _logger, _blocks);
+        RpcResponse<byte[]> response = await pool.CallAsync(_server.Address, TestMethods.EchoCall, new byte[32 << 20]).InTimeAsync();
+        Assert.EndsWith(RpcErrors.ReplyTooLarge, response.Error, StringComparison.Ordinal);
+        await Until.True(() => _server.UnderTest.Server is { Channels: 0, InFlight: 0 }, "the server ends the stream");
+        Assert.Equal(1, _server.Open);
+    }
+
+    [Fact]
     public async Task Concurrent_calls_of_all_sizes_get_their_own_replies()
     {
         Task[] callers = [.. Enumerable.Range(0, 64).Select(CallManyAsync)];

@@ -251,10 +251,12 @@ internal sealed class RpcClientStream
         // A full fence that pairs with the sender, which publishes its RPC before checking the flag.
         RpcPendingCall? call = Interlocked.Exchange(ref _call, null);
         _connection.Forget(this);
+        // The server would hold the rest of an abandoned reply, and delay the connection's other replies.
+        bool abandonsReply = failure is not null && _reader.HasPending;
         _reader.Close();
         _input.Complete();
         // A server that replies early does not read the rest of the request, so a pending flush would hang.
-        if (Volatile.Read(ref _flushing)) _stream.Reset();
+        if (abandonsReply || Volatile.Read(ref _flushing)) _stream.Reset();
         else _stream.Close();
         Leave();
         if (call is null) return;
