@@ -24,7 +24,7 @@ public sealed class MemoryBudgetTests
         long client = common + watches + budget.LastResultBytes + budget.KvListingBytes
             + (budget.HeldResultBytes * MemoryBudget.DecodedPerEncodedByte);
         long server = common + (watches / 2) + budget.KvStoreBytes + budget.RaftLogCacheBytes + budget.PendingWriteBytes
-            + budget.UnreadReplyBytes + budget.SentVersionBytes + budget.FilteredListBytes;
+            + budget.SentVersionBytes + budget.FilteredListBytes;
 
         Assert.InRange(client, 1, budget.LimitBytes / 4 * 3);
         Assert.InRange(server, 1, budget.LimitBytes / 4 * 3);
@@ -52,7 +52,6 @@ public sealed class MemoryBudgetTests
     [InlineData("the KV store", nameof(MemoryBudget.KvStoreBytes))]
     [InlineData("the Raft log cache", nameof(MemoryBudget.RaftLogCacheBytes))]
     [InlineData("uncommitted writes", nameof(MemoryBudget.PendingWriteBytes))]
-    [InlineData("RPC replies", nameof(MemoryBudget.UnreadReplyBytes))]
     [InlineData("results that client agents hold", nameof(MemoryBudget.SentVersionBytes))]
     [InlineData("filtered service lists", nameof(MemoryBudget.FilteredListBytes))]
     public void Documented_share_matches_the_budget(string row, string property)

@@ -70,8 +70,6 @@ internal sealed record MemoryBudget(long LimitBytes)
 
     public long PendingWriteBytes => Share(32, max: 64 * MiB);
 
-    public long UnreadReplyBytes => Share(32, max: 256 * MiB);
-
     /// <summary>The encoded size of the rows that are remembered for conditional reads. The state store shares most of them.</summary>
     public long SentVersionBytes => Share(64, max: 128 * MiB);
 

@@ -55,9 +55,8 @@ internal sealed class RpcPort : IProtocolHandlers, IAsyncDisposable
         _metrics = metrics;
         _logger = loggers.CreateLogger("agent.server.rpc");
         (Methods, InsecureMethods) = (methods, insecure);
-        var settings = new RpcServerSettings { HeldReplyBytesMax = MemoryBudget.Process.UnreadReplyBytes };
-        _server = new RpcServer(Track(methods), settings, timers, _logger, metrics);
-        _insecure = new RpcServer(Track(insecure), settings, timers, _logger, metrics);
+        _server = new RpcServer(Track(methods), new RpcServerSettings(), timers, _logger, metrics);
+        _insecure = new RpcServer(Track(insecure), new RpcServerSettings(), timers, _logger, metrics);
         _snapshots = new SnapshotExchange(snapshots, timers.Time);
         _limiter = new ConnectionLimiter(config.Limits.RpcMaxConnectionsPerClient);
         _switch = new ProtocolSwitch(this, tls, timers, _logger)
