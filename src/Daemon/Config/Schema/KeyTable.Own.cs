@@ -39,7 +39,7 @@ internal static partial class KeyTable
             Description: "A token with `key:read` on the whole prefix in the source datacenter."),
         new("limits.kv_max_store_size", KeyType.Int, Reloadable: true, ComputedDefault: "a quarter of the server's heap limit",
             Description: "The [size of the KV store](kv.md#size-limit) with its history, in bytes, beyond which the leader rejects writes "
-                + "that grow it. 0 selects the default, and -1 means no limit."),
+                + "that grow it. 0 selects the default, and a negative value means no limit."),
         new("limits.overload_max_delay", KeyType.Duration, Reloadable: true, Default: "10s",
             Description: "How long the queued requests of a flooding client may wait before its further expensive requests are rejected."),
         new("limits.overload_protection", KeyType.Bool, Reloadable: true, Default: true,
