@@ -43,7 +43,7 @@ internal sealed class StateChange(ClusterState before, ClusterState after, Autho
         }
 
         foreach (Session session in state.Sessions(null).Value) Add("session", session.Id, session.Node, session, session.ModifyIndex);
-        foreach (KvRow key in state.KvList([], null).Value) Add("key", Encoding.UTF8.GetString(key.Key), "", key, key.ModifyIndex);
+        foreach (KvRow key in state.KvList([], null).Value) Add("key", Encoding.UTF8.GetString(key.Key), "", key.ToEntry(), key.ModifyIndex);
         foreach (PreparedQuery query in state.PreparedQueries(null).Value) Add("prepared", query.Id, "", query, query.ModifyIndex);
         foreach (IConfigEntry entry in state.ConfigEntries(ConfigEntryKinds.All, null).Value)
             Add("config", $"{entry.EntryKind}/{entry.Name}", "", entry, entry.ModifyIndex);
