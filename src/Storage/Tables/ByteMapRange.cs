@@ -55,19 +55,6 @@ internal ref struct ByteMapRange<TValue>
 
     public bool MoveNext() => ++_position < _end || NextLeaf();
 
-    /// <summary>Counts the entries that have not been enumerated, and ends the enumeration. Visits each leaf once.</summary>
-    public int CountRest()
-    {
-        int count = 0;
-        while (MoveNext())
-        {
-            count += _end - _position;
-            _position = _end - 1;
-        }
-
-        return count;
-    }
-
     private bool NextLeaf()
     {
         if (_leaf is null || _end < _leaf.Count) return false;

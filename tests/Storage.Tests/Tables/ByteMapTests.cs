@@ -75,7 +75,6 @@ public sealed class ByteMapTests
             var actual = new List<byte[]>();
             foreach (ByteMapEntry<int> entry in edit.Freeze().WithPrefix(prefix)) actual.Add(entry.Key.ToArray());
             Assert.Equal(expected, actual);
-            Assert.Equal(actual.Count, edit.WithPrefix(prefix).CountRest());
         }, rounds: 300);
     }
 
