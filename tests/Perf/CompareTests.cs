@@ -17,8 +17,10 @@ public sealed class CompareTests
     [CompareFact]
     public async Task Longest_read_is_measured_with_keys_instances_and_clients()
     {
+        // The empty option overrides the environment's Consul, which may be too old for the clients' tokens.
         string output = await CompareAsync(
-            "pause-keys", "pause-catalog", "pause-clients", "--keys=500", "--instances=100", "--connected-clients=3", "--minutes=0.02");
+            "pause-keys", "pause-catalog", "pause-clients", "--consul=", "--keys=500", "--instances=100", "--connected-clients=3",
+            "--minutes=0.02");
         Assert.Equal(3, output.Split("| a read: longest | ").Length - 1);
     }
 
