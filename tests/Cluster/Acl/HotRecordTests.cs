@@ -131,7 +131,8 @@ public sealed class HotRecordTests
         ClusterAgent follower = _cluster.FindFollower(_leader);
         foreach (ClusterAgent server in _cluster.RunningServers()) server.DiskDelay = 2 * SyncTime;
         List<Task<RpcResult<bool>>> sent = [];
-        foreach (string name in (string[])["new", "NEW", "New"])
+        // The second write waits for its turn for at most two syncs, which is below the limit for a caller that has left.
+        foreach (string name in (string[])["new", "NEW"])
         {
             var request = new RegisterRequest { Node = name, Address = "10.1.0.2", Token = AclCluster.Management, CallerLeft = new(canceled: true) };
             sent.Add(follower.Server.Services.CallAsync(CatalogMethods.Register, request).AsTask());
