@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
+using Consul.Fast.Net.Platform.Linux;
 
 namespace Consul.Fast.Net.Platform;
 
@@ -22,7 +23,10 @@ public static class PlatformTls
     }
 
     /// <summary>Prepares a certificate with its private key for handshakes. Uses only the given issuers, and never downloads any.</summary>
-    public static SslStreamCertificateContext CreateContext(X509Certificate2 certificate, X509Certificate2Collection issuers) =>
-        SslStreamCertificateContext.Create(
+    public static SslStreamCertificateContext CreateContext(X509Certificate2 certificate, X509Certificate2Collection issuers)
+    {
+        if (UsesOpenSsl) _ = OpenSslBuffers.TryReleaseWhenIdle();
+        return SslStreamCertificateContext.Create(
             OperatingSystem.IsWindows() ? WindowsKeyStore.Import(certificate) : certificate, issuers, offline: true);
+    }
 }
