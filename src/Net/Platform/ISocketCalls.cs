@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Consul.Fast.Net.Datagrams;
+using Consul.Fast.Net.Transport;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Net.Platform;
@@ -24,6 +25,8 @@ internal interface ISocketCalls
 
     /// <summary>Limits the unsent bytes that the kernel holds for a TCP socket, where that is possible.</summary>
     void LimitUnsent(Socket socket, int bytes);
+
+    SendProgress GetSendProgress(Socket socket);
 }
 
 /// <summary>Reports when data arrives on a set of sockets. Thread safe, but only one thread may wait.</summary>

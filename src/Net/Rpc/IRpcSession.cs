@@ -1,3 +1,5 @@
+using Consul.Fast.Net.Transport;
+
 namespace Consul.Fast.Net.Rpc;
 
 /// <summary>The client side of a multiplexed connection. Thread safe.</summary>
@@ -14,6 +16,9 @@ internal interface IRpcSession
 
     /// <summary>Completes when the connection has closed. Never faults.</summary>
     Task Completion { get; }
+
+    /// <inheritdoc cref="ITcpSocket.GetSendProgress"/>
+    SendProgress GetSendProgress() => default;
 
     /// <summary>Opens a stream. Returns false if the session has ended or opening would have to wait for the peer.</summary>
     bool TryOpenStream(out IRpcStream? stream);

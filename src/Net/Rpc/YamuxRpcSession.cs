@@ -1,3 +1,4 @@
+using Consul.Fast.Net.Transport;
 using Consul.Fast.Net.Yamux;
 
 namespace Consul.Fast.Net.Rpc;
@@ -6,11 +7,12 @@ namespace Consul.Fast.Net.Rpc;
 internal sealed class YamuxRpcSession : IRpcSession
 {
     private readonly YamuxSession _session;
+    private readonly TcpConnection? _tcp;
 
     /// <param name="connection">Closed when the session ends.</param>
     public YamuxRpcSession(YamuxSession session, IAsyncDisposable connection)
     {
-        _session = session;
+        (_session, _tcp) = (session, connection as TcpConnection);
         Completion = RunAsync(connection);
     }
 
@@ -21,6 +23,8 @@ internal sealed class YamuxRpcSession : IRpcSession
     public string? CloseText => _session.CloseText;
 
     public Task Completion { get; }
+
+    public SendProgress GetSendProgress() => _tcp?.GetSendProgress() ?? default;
 
     public bool TryOpenStream(out IRpcStream? stream)
     {

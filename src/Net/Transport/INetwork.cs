@@ -70,6 +70,9 @@ public interface ITcpSocket : IDisposable
     /// <inheritdoc cref="Socket.ReceiveAsync(Memory{byte}, SocketFlags, CancellationToken)"/>
     ValueTask<int> ReceiveAsync(Memory<byte> buffer, SocketFlags flags);
 
+    /// <summary>Returns the default value once the socket is closed. Thread safe.</summary>
+    SendProgress GetSendProgress();
+
     /// <inheritdoc cref="Socket.Shutdown"/>
     void Shutdown(SocketShutdown how);
 

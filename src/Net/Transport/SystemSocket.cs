@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Net.Transport;
 
@@ -47,6 +48,19 @@ internal sealed class SystemSocket(Socket socket) : ITcpSocket
 
     public ValueTask<int> ReceiveAsync(Memory<byte> buffer, SocketFlags flags) =>
         _polled?.ReceiveAsync(buffer, flags, CancellationToken.None) ?? socket.ReceiveAsync(buffer, flags);
+
+    public SendProgress GetSendProgress()
+    {
+        try
+        {
+            return CurrentPlatform.Sockets.GetSendProgress(socket);
+        }
+        catch (Exception ex) when (ex is ObjectDisposedException or SocketException)
+        {
+            // The connection's reader reports why it has ended.
+            return default;
+        }
+    }
 
     public void Shutdown(SocketShutdown how) => socket.Shutdown(how);
 

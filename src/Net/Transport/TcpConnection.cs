@@ -82,6 +82,9 @@ public sealed class TcpConnection : IDuplexPipe, IAsyncDisposable
         _input.ReadOnlyThroughStream();
     }
 
+    /// <inheritdoc cref="ITcpSocket.GetSendProgress"/>
+    public SendProgress GetSendProgress() => _socket.GetSendProgress();
+
     /// <summary>Sets whether the peer sees a reset instead of a graceful close if this process is killed.</summary>
     public void ResetIfKilled(bool reset) => _socket.Native?.LingerState = new LingerOption(reset, 0);
 

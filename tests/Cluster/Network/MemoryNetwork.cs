@@ -1,11 +1,12 @@
 using System.Net;
+using System.Runtime.InteropServices;
 
 namespace Consul.Fast.Cluster.Tests;
 
 /// <summary>Connects the hosts of a cluster in memory, with seeded delays and packet loss, and with partitions. Thread safe.</summary>
 internal sealed class MemoryNetwork(TimeProvider time, int seed)
 {
-    private const int ServerPort = 8300;
+    private const int ServerPort = 8300, SlowSegmentBytes = 4096;
 
     private readonly Random _random = new(seed);
     private readonly Dictionary<IPAddress, MemoryHost> _hosts = [];
@@ -13,6 +14,8 @@ internal sealed class MemoryNetwork(TimeProvider time, int seed)
     private readonly HashSet<(IPAddress From, IPAddress To)> _cutLinks = [];
     private readonly HashSet<IPAddress> _withoutRpcs = [];
     private readonly Dictionary<IPAddress, long> _rpcBytes = [];
+    private readonly Dictionary<(IPAddress From, IPAddress To), long> _requestBytes = [];
+    private readonly Dictionary<IPAddress, int> _bytesPerSecond = [], _packetBytesMax = [];
 
     /// <summary>The links that have undelivered segments.</summary>
     private readonly HashSet<Link> _waiting = [];
@@ -49,6 +52,23 @@ internal sealed class MemoryNetwork(TimeProvider time, int seed)
         }
     }
 
+    /// <summary>Limits the rate at which each of an agent's connections sends, until <see cref="Heal"/>.</summary>
+    public void LimitUplink(ClusterAgent agent, int bytesPerSecond)
+    {
+        lock (Gate) _bytesPerSecond[agent.Address] = bytesPerSecond;
+    }
+
+    /// <summary>Stalls each connection on which an agent sends a larger segment, until <see cref="Heal"/>.</summary>
+    public void LimitPacketSize(ClusterAgent agent, int bytes)
+    {
+        lock (Gate) _packetBytesMax[agent.Address] = bytes;
+    }
+
+    public bool IsPartitioned(ClusterAgent one, ClusterAgent other)
+    {
+        lock (Gate) return IsPartitioned(one.Address, other.Address);
+    }
+
     public void Heal()
     {
         lock (Gate)
@@ -56,6 +76,8 @@ internal sealed class MemoryNetwork(TimeProvider time, int seed)
             _partitions.Clear();
             _cutLinks.Clear();
             _withoutRpcs.Clear();
+            _bytesPerSecond.Clear();
+            _packetBytesMax.Clear();
         }
 
         DeliverWaiting();
@@ -67,11 +89,24 @@ internal sealed class MemoryNetwork(TimeProvider time, int seed)
         lock (Gate) return _rpcBytes.GetValueOrDefault(agent.Address);
     }
 
-    /// <summary>Requires <see cref="Gate"/>.</summary>
-    internal void CountSegment(IPEndPoint from, IPAddress to, int bytes)
+    /// <summary>Returns the bytes that an agent has sent to a server's RPC port.</summary>
+    public long GetRequestBytes(ClusterAgent agent, ClusterAgent server)
     {
-        if (from.Port == ServerPort) _rpcBytes[to] = _rpcBytes.GetValueOrDefault(to) + bytes;
+        lock (Gate) return _requestBytes.GetValueOrDefault((agent.Address, server.Address));
     }
+
+    /// <summary>Requires <see cref="Gate"/>.</summary>
+    internal void CountSegment(IPEndPoint from, IPEndPoint to, int bytes)
+    {
+        if (from.Port == ServerPort) _rpcBytes[to.Address] = _rpcBytes.GetValueOrDefault(to.Address) + bytes;
+        if (to.Port == ServerPort) CollectionsMarshal.GetValueRefOrAddDefault(_requestBytes, (from.Address, to.Address), out _) += bytes;
+    }
+
+    /// <summary>Splits data for a slow link, on which it arrives gradually. Requires <see cref="Gate"/>.</summary>
+    internal IEnumerable<byte[]> Split(Link link, byte[] data) => FindRate(link) is null ? [data] : data.Chunk(SlowSegmentBytes);
+
+    /// <summary>Returns whether only a paused process keeps data from arriving. Its kernel would acknowledge it.</summary>
+    internal bool IsOnlyPaused(Link link) => FindHost(link.To) is { IsPaused: true } && !IsPartitioned(link.From, link.To);
 
     /// <summary>Adds a host, which replaces the earlier one with that address.</summary>
     internal MemoryHost AddHost(IPAddress address, TimeProvider hostTime)
@@ -93,10 +128,17 @@ internal sealed class MemoryNetwork(TimeProvider time, int seed)
     }
 
     /// <summary>Runs an action at the link's receiver after all earlier ones, under <see cref="Gate"/>. Nothing is lost.</summary>
-    internal void Send(Link link, Action arrive)
+    internal void Send(Link link, Action arrive, int bytes = 0)
     {
+        DateTimeOffset now = time.GetUtcNow();
         TimeSpan delay = DrawDelay(link.From, link.To);
-        link.Segments.Enqueue((time.GetUtcNow() + delay, arrive));
+        if (FindRate(link) is { } rate)
+        {
+            link.BusyUntil = (link.BusyUntil > now ? link.BusyUntil : now) + TimeSpan.FromSeconds(bytes / (double)rate);
+            delay += link.BusyUntil - now;
+        }
+
+        link.Segments.Enqueue(new Segment(now + delay, bytes, arrive));
         if (delay > TimeSpan.Zero) RunAfter(delay, () => Deliver(link));
         else Deliver(link);
     }
@@ -111,11 +153,14 @@ internal sealed class MemoryNetwork(TimeProvider time, int seed)
     private void Deliver(Link link)
     {
         bool isBlocked = IsPartitioned(link.From, link.To) || FindHost(link.To) is { IsPaused: true };
-        while (!isBlocked && link.Segments.TryPeek(out (DateTimeOffset Due, Action Arrive) next) && next.Due <= time.GetUtcNow())
+        int bytesMax = link.From.Equals(link.To) ? int.MaxValue : _packetBytesMax.GetValueOrDefault(link.From, int.MaxValue);
+        while (!isBlocked && link.Segments.TryPeek(out Segment next) && next.Due <= time.GetUtcNow() && next.Bytes <= bytesMax)
             link.Segments.Dequeue().Arrive();
         if (link.Segments.Count > 0) _waiting.Add(link);
         else _waiting.Remove(link);
     }
+
+    private int? FindRate(Link link) => !link.From.Equals(link.To) && _bytesPerSecond.TryGetValue(link.From, out int rate) ? rate : null;
 
     private bool IsPartitioned(IPAddress from, IPAddress to) =>
         _cutLinks.Contains((from, to)) || _partitions.Exists(side => side.Contains(from) != side.Contains(to));
@@ -137,5 +182,10 @@ internal sealed class Link(IPAddress from, IPAddress to)
 
     public IPAddress To => to;
 
-    public Queue<(DateTimeOffset Due, Action Arrive)> Segments { get; } = new();
+    public Queue<Segment> Segments { get; } = new();
+
+    /// <summary>When a slow link will have sent its segments.</summary>
+    public DateTimeOffset BusyUntil { get; set; }
 }
+
+internal readonly record struct Segment(DateTimeOffset Due, int Bytes, Action Arrive);

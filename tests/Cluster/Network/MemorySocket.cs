@@ -13,6 +13,7 @@ internal sealed class MemorySocket : SequentialStream, ITcpSocket
     private readonly Queue<byte[]> _received = new();
     private MemorySocket _peer;
     private TaskCompletionSource? _changed;
+    private long _written, _arrived;
     private int _offset;
     private bool _hasEnded;
     private bool _isSendShut;
@@ -60,12 +61,14 @@ internal sealed class MemorySocket : SequentialStream, ITcpSocket
     public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
         if (cancellationToken.IsCancellationRequested) return ValueTask.FromCanceled(cancellationToken);
-        byte[] segment = buffer.ToArray();
+        if (buffer.IsEmpty) return default;
         lock (Gate)
         {
             if (_error != SocketError.Success || _isSendShut) return ValueTask.FromException(CreateException());
-            _host.Network.CountSegment(LocalEndPoint, RemoteEndPoint.Address, segment.Length);
-            if (segment.Length > 0) _host.Network.Send(_outgoing, () => _peer.OnSegment(segment));
+            _host.Network.CountSegment(LocalEndPoint, RemoteEndPoint, buffer.Length);
+            _written += buffer.Length;
+            foreach (byte[] segment in _host.Network.Split(_outgoing, buffer.ToArray()))
+                _host.Network.Send(_outgoing, () => _peer.OnSegment(segment), segment.Length);
             return default;
         }
     }
@@ -74,6 +77,11 @@ internal sealed class MemorySocket : SequentialStream, ITcpSocket
         WriteAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
 
     public override Task FlushAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public SendProgress GetSendProgress()
+    {
+        lock (Gate) return IsClosed ? default : new(_written, _host.Network.IsOnlyPaused(_outgoing) ? _written : _peer._arrived, HasUnsent: false);
+    }
 
     public void Shutdown(SocketShutdown how)
     {
@@ -143,6 +151,7 @@ internal sealed class MemorySocket : SequentialStream, ITcpSocket
 
     private void OnSegment(byte[] segment)
     {
+        _arrived += segment.Length;
         if (IsClosed) _host.Network.Send(_outgoing, _peer.OnReset);
         else _received.Enqueue(segment);
         WakeReader();

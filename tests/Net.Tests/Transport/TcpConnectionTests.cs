@@ -21,6 +21,17 @@ public sealed class TcpConnectionTests : IDisposable
         Assert.Equal(0, _pool.Outstanding);
     }
 
+    [Fact]
+    public async Task Send_progress_counts_the_bytes_that_the_peer_has_not_read()
+    {
+        (TcpConnection near, TcpConnection far) = await PairAsync(tls: false);
+        await near.Stream.WriteAsync(new byte[1000]);
+        await Until.True(() => near.GetSendProgress() is { Written: 1000, Acknowledged: 1000 or 1001, HasUnsent: false });
+        await far.DisposeAsync();
+        await near.DisposeAsync();
+        Assert.Equal(default, near.GetSendProgress());
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

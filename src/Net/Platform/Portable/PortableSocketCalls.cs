@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Consul.Fast.Net.Datagrams;
+using Consul.Fast.Net.Transport;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Net.Platform.Portable;
@@ -21,6 +22,8 @@ internal sealed class PortableSocketCalls : ISocketCalls
     {
         // .NET has no such option.
     }
+
+    public SendProgress GetSendProgress(Socket socket) => default;
 
     private sealed class UnlimitedTable : IDescriptorTable
     {

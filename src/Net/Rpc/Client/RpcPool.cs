@@ -88,11 +88,15 @@ public sealed partial class RpcPool : IAsyncDisposable
     internal long CountReads(RpcServerAddress server) =>
         _connections.Where(pair => pair.Value.Server == server).Sum(static pair => pair.Value.Reads);
 
-    private bool TrySend(RpcServerAddress server, RpcPendingCall call, CancellationToken cancellation)
+    /// <summary>Returns the connection that the next RPC to a server would use, or null if it would have to dial.</summary>
+    internal RpcPoolConnection? FindConnection(RpcServerAddress server)
     {
         LaneWithCapacity(server, out RpcPoolConnection? connection);
-        return connection?.TrySend(call, cancellation) == true;
+        return connection;
     }
+
+    private bool TrySend(RpcServerAddress server, RpcPendingCall call, CancellationToken cancellation) =>
+        FindConnection(server)?.TrySend(call, cancellation) == true;
 
     /// <summary>Returns the server's first lane with spare capacity, so that later lanes become idle as load drops.</summary>
     /// <param name="connection">The lane's connection; null if it has none yet.</param>

@@ -1,3 +1,5 @@
+using Consul.Fast.Net.Transport;
+
 namespace Consul.Fast.Net.Rpc;
 
 /// <summary>Identifies a pooled connection.</summary>
@@ -44,6 +46,9 @@ internal sealed class RpcPoolConnection
 
     /// <summary>Not atomic, because only the growth matters.</summary>
     public void NoteRead() => _reads++;
+
+    /// <inheritdoc cref="IRpcSession.GetSendProgress"/>
+    public SendProgress GetSendProgress() => _session.GetSendProgress();
 
     /// <summary>Starts watching for the end of the session.</summary>
     public void Start()
