@@ -114,6 +114,7 @@ public static class RaftErrors
     public const string NothingNew = "nothing new to snapshot";
     public const string SnapshotRestored = "snapshot restored while committing log";
     public const string TransferInProgress = "leadership transfer in progress";
+    public const string TransferDeclined = "the server is stopping, or cannot start an election now";
     public const string HasLeader = "the cluster has a leader";
 
     public static bool IsNothingNew(string error) => error.EndsWith(NothingNew, StringComparison.Ordinal);

@@ -68,6 +68,9 @@ internal sealed class Peer(RaftServer server, ulong nextIndex, TimeSpan now)
 
     public int HeartbeatFailures { get; set; }
 
+    /// <summary>Whether the current leadership transfer has failed to reach this peer, or the peer has declined it.</summary>
+    public bool HasFailedTransfer { get; set; }
+
     /// <summary>The newest leadership verification round that this peer confirmed.</summary>
     public ulong ConfirmedRound { get; set; }
 

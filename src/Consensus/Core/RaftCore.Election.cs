@@ -5,8 +5,18 @@ internal sealed partial class RaftCore
 {
     private readonly HashSet<string> _votes = [];
     private bool _transferCandidacy;
+    private bool _declinesLeadership;
+
+    /// <summary>Whether a candidate's log was behind this server's, which may therefore be the only one that can lead.</summary>
+    private bool _isNeededAsLeader;
 
     private bool MayCampaign => !_settings.IsReadReplica && IsVoter(_settings.ServerId);
+
+    /// <summary>
+    /// Makes a server that is about to stop decline transfers, and start an election only if no other voter may be able to win one. The
+    /// server still votes.
+    /// </summary>
+    public void DeclineLeadership() => _declinesLeadership = true;
 
     /// <summary>Handles a RequestVote request.</summary>
     /// <param name="token">An opaque value that is returned with the reply.</param>
@@ -21,7 +31,9 @@ internal sealed partial class RaftCore
             return;
         }
 
+        if (request.LeadershipTransfer) RecordTransfer(now);
         if (request.Term > Term) BecomeFollower(now, request.Term);
+        CompareWithCandidate(now, request.Candidate, request.LastLogIndex, request.LastLogTerm);
         Reply(token, new VoteResponse(Term, TryVote(now, request)));
     }
 
@@ -36,6 +48,13 @@ internal sealed partial class RaftCore
 
         if (Role != RaftRole.Candidate || request.Term != Term || !response.Granted || !IsVoter(peerId)) return;
         if (_votes.Add(peerId)) CountVotes(now);
+    }
+
+    /// <summary>Ends the abstention of a stopping server whose log is ahead of a candidate's. Its own timeout has already passed.</summary>
+    private void CompareWithCandidate(TimeSpan now, string candidate, ulong lastIndex, ulong lastTerm)
+    {
+        if (!_declinesLeadership || _isNeededAsLeader || HearsLeader(now, candidate) || IsUpToDate(lastIndex, lastTerm)) return;
+        (_isNeededAsLeader, _timer) = (true, now);
     }
 
     private bool TryVote(TimeSpan now, VoteRequest request)
@@ -73,8 +92,9 @@ internal sealed partial class RaftCore
     private void StandUnlessStalled(TimeSpan now)
     {
         if (!MayCampaign) return;
+        bool abstains = now < _abstainUntil || (_declinesLeadership && !_isNeededAsLeader);
         if (IsSoleVoter) Campaign(now, transfer: false);
-        else if (now >= _abstainUntil && !IsDiskStalled(now) && IsUpToDate(LastIndex, LastTerm)) BeginPreVote(now);
+        else if (!abstains && !IsDiskStalled(now) && IsUpToDate(LastIndex, LastTerm)) BeginPreVote(now);
     }
 
     private void OnCandidateTimeout(TimeSpan now)

@@ -41,6 +41,9 @@ internal sealed partial class RaftCore
     private TimeSpan _cooldown;
     private TimeSpan _cooldownUntil;
 
+    /// <summary>The end of the cool-down that all voters share after any transfer.</summary>
+    private TimeSpan _sharedCooldownUntil;
+
     /// <summary>Until this time, or until another leader appears, this server starts no election.</summary>
     private TimeSpan _abstainUntil;
 
@@ -88,7 +91,7 @@ internal sealed partial class RaftCore
         if (_slowScore == 0) _slowSince = now;
         _slowScore = Math.Clamp(_slowScore + (isSlow ? 1 : -2), 0, 2 * SlowScoreMin);
         if (!isSlow || _slowScore < SlowScoreMin || now - _slowSince < SlowPeriod) return;
-        if (IsTransferring || _held || !TryBeginCooldown(now)) return;
+        if (IsTransferring || _held || !TryBeginDiskCooldown(now)) return;
         Notice(RaftNoticeKind.DiskSlow, number: (ulong)latency.TotalMilliseconds);
         BeginTransfer(now, null);
     }
@@ -99,7 +102,8 @@ internal sealed partial class RaftCore
         if (IsSoleVoter || IsTransferring || now < _pauseGraceUntil) return;
         // A voter's downtime says nothing about its disk.
         if (!CanPeersElect(now)) _peerLatency = default;
-        if (IsStalledAlone(now))
+        // A disk that hangs for this long is no occasional stall, and the leader commits nothing meanwhile.
+        if (IsStalledAlone(now) && (GetStallTime(now) >= SlowPeriod || TryBeginDiskCooldown(now)))
         {
             Notice(RaftNoticeKind.DiskHangs);
             BeginTransfer(now, null);
@@ -134,6 +138,11 @@ internal sealed partial class RaftCore
 
         return !IsQuorum(receiving);
     }
+
+    private void RecordTransfer(TimeSpan now) => _sharedCooldownUntil = now + CooldownMin;
+
+    /// <summary>Also returns false soon after another server's transfer, because equal disks that stall in turn all look worst.</summary>
+    private bool TryBeginDiskCooldown(TimeSpan now) => now >= _sharedCooldownUntil && TryBeginCooldown(now);
 
     /// <summary>
     /// Returns false if this server gave up leadership too recently. The interval doubles, so that a problem that affects every leader

@@ -14,6 +14,7 @@ internal sealed partial class RaftCore
     public void OnPreVoteRequest(TimeSpan now, PreVoteRequest request, object token)
     {
         ClearBackoff(now, request.Candidate);
+        CompareWithCandidate(now, request.Candidate, request.LastLogIndex, request.LastLogTerm);
         Reply(token, new PreVoteResponse(Term, WouldVote(now, request)));
     }
 

@@ -93,7 +93,7 @@ internal sealed partial class RaftCore
                 peer.Fail(now, snapshot.SentAt);
                 break;
             case TimeoutNowRequest when _transferTo == peerId:
-                FailTransfer(now, $"failed to make TimeoutNow RPC to {peerId}");
+                OnTimeoutNowFailed(now, peer);
                 break;
         }
     }

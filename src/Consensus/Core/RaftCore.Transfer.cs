@@ -2,12 +2,14 @@ namespace Consul.Fast.Consensus.Core;
 
 /// <summary>
 /// Leadership transfer. The leader stops appending, waits until a successor has the whole log and that log is committed, and then sends
-/// TimeoutNow. The wait and the successor's election each get one election timeout.
+/// TimeoutNow. The wait and the successor's election each get one election timeout. A successor that declines, as a stopping server does,
+/// is replaced by another within the time of the wait.
 /// </summary>
 internal sealed partial class RaftCore
 {
     /// <summary>The successor; null until one is chosen.</summary>
     private string? _transferTo;
+    private bool _isSuccessorNamed;
     private bool _timeoutNowSent;
     private TimeSpan _transferSince;
     private TimeSpan _transferUntil;
@@ -40,17 +42,29 @@ internal sealed partial class RaftCore
     /// <summary>Handles a TimeoutNow request: the leader is transferring leadership to this server.</summary>
     public void OnTimeoutNow(TimeSpan now, TimeoutNowRequest request, object token)
     {
-        _output.Replies.Add(new PeerReply(token, new TimeoutNowResponse(0)));
-        if (Role is RaftRole.Leader or RaftRole.Shutdown || _install is not null) return;
-        if (MayCampaign && !IsDiskStalled(now) && IsUpToDate(LastIndex, LastTerm)) Campaign(now, transfer: true);
+        bool accepts = Role is not (RaftRole.Leader or RaftRole.Shutdown) && _install is null && !_declinesLeadership
+            && MayCampaign && !IsDiskStalled(now) && IsUpToDate(LastIndex, LastTerm);
+        _output.Replies.Add(new PeerReply(token, new TimeoutNowResponse(0) { IsDeclined = !accepts && Role != RaftRole.Leader }));
+        if (!accepts) return;
+        RecordTransfer(now);
+        Campaign(now, transfer: true);
     }
 
     private void BeginTransfer(TimeSpan now, string? serverId)
     {
         (IsTransferring, TransferError) = (true, null);
-        (_transferTo, _timeoutNowSent) = (serverId, false);
+        (_transferTo, _isSuccessorNamed, _timeoutNowSent) = (serverId, serverId is not null, false);
         (_transferSince, _transferUntil) = (now, now + _settings.Timings.Election);
-        foreach (Peer peer in _peers) peer.IdleAt = now;
+        foreach (Peer peer in _peers) (peer.IdleAt, peer.HasFailedTransfer) = (now, false);
+    }
+
+    private void OnTimeoutNowFailed(TimeSpan now, Peer successor)
+    {
+        successor.HasFailedTransfer = true;
+        TimeSpan waitEnd = _transferSince + _settings.Timings.Election;
+        bool hasOther = _peers.Exists(static peer => peer is { IsVoter: true, HeartbeatFailures: 0, HasFailedTransfer: false });
+        if (hasOther && !_isSuccessorNamed && now < waitEnd) (_transferTo, _timeoutNowSent, _transferUntil) = (null, false, waitEnd);
+        else FailTransfer(now, $"failed to make TimeoutNow RPC to {successor.Server.Id}");
     }
 
     /// <summary>Requires a reply from after the start of the transfer, because a voter that has just failed still looks current.</summary>
@@ -58,8 +72,8 @@ internal sealed partial class RaftCore
     {
         foreach (Peer peer in _peers)
         {
-            if (peer is { IsVoter: true, Pipelining: true } && peer.MatchIndex >= LastIndex && peer.LastContact >= _transferSince)
-                return peer.Server.Id;
+            bool isCurrent = peer.MatchIndex >= LastIndex && peer.LastContact >= _transferSince;
+            if (isCurrent && peer is { IsVoter: true, Pipelining: true, HasFailedTransfer: false }) return peer.Server.Id;
         }
 
         return null;

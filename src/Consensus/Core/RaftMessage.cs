@@ -75,4 +75,8 @@ internal sealed record InstallSnapshotResponse(ulong Term, bool Success) : RaftR
 internal sealed record PreVoteResponse(ulong Term, bool Granted) : RaftResponse(Term);
 
 /// <summary>Acknowledges a TimeoutNow request. The term is 0, because it is not sent on the wire.</summary>
-internal sealed record TimeoutNowResponse(ulong Term) : RaftResponse(Term);
+internal sealed record TimeoutNowResponse(ulong Term) : RaftResponse(Term)
+{
+    /// <summary>Whether the server starts no election. On the wire, this is the error of the RPC.</summary>
+    public bool IsDeclined { get; init; }
+}

@@ -117,6 +117,10 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
             case TransferItem transfer:
                 Transfer(transfer);
                 break;
+            case DeclineLeadershipItem decline:
+                _core.DeclineLeadership();
+                decline.Complete(null);
+                break;
             case ForceNewClusterItem force:
                 force.Complete(_core.ForceNewCluster(_clock()));
                 break;
@@ -186,7 +190,8 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
         if (_output.Install is { } install) _parts.Installer.Begin(install);
         if (_output.WantSnapshot) WantSnapshot?.Invoke();
         if (_output.CancelInstall) _parts.Installer.Cancel();
-        foreach (PeerReply reply in _output.Replies) ((IRaftReply)reply.Token).Reply(reply.Response);
+        foreach ((object token, RaftResponse response) in _output.Replies)
+            ((IRaftReply)token).Reply(response, response is TimeoutNowResponse { IsDeclined: true } ? RaftErrors.TransferDeclined : null);
         foreach (PeerRequest request in _output.Requests) _parts.Transport.Send(request);
         _output.Clear();
     }
@@ -324,7 +329,7 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
             case (PreVoteRequest request, PreVoteResponse response):
                 _core.OnPreVoteResponse(now, item.PeerId, request, response);
                 break;
-            case (TimeoutNowRequest, TimeoutNowResponse):
+            case (TimeoutNowRequest, TimeoutNowResponse { IsDeclined: false }):
                 // The outcome shows up as requests from the next leader, or as a transfer timeout.
                 break;
             case (InstallSnapshotRequest request, InstallSnapshotResponse response):

@@ -59,6 +59,9 @@ internal sealed class TransferItem(string? serverId) : CallItem<string?>
     public string? ServerId => serverId;
 }
 
+/// <summary>Keeps this server from becoming the leader. The result is null unless Raft has stopped.</summary>
+internal sealed class DeclineLeadershipItem : CallItem<string?>;
+
 /// <summary>Makes this server the only voter. The result is null if it started an election, otherwise the error message.</summary>
 internal sealed class ForceNewClusterItem : CallItem<string?>;
 

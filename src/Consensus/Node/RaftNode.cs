@@ -181,6 +181,14 @@ public sealed class RaftNode : IConsensus, IAsyncDisposable
         return await CallAsync(item, item.Task).ConfigureAwait(false);
     }
 
+    /// <inheritdoc cref="RaftCore.DeclineLeadership"/>
+    /// <returns>Null, or an error if Raft is not running and therefore cannot become the leader either.</returns>
+    public ValueTask<string?> DeclineLeadershipAsync()
+    {
+        DeclineLeadershipItem item = new();
+        return CallAsync(item, item.Task);
+    }
+
     /// <summary>
     /// Makes this server the only member of its cluster, after quorum is permanently lost. Its whole log is treated as committed.
     /// </summary>

@@ -32,8 +32,7 @@ public class TransferTests
     {
         await using MemoryCluster cluster = await MemoryCluster.StartAsync("a", "b", "c");
         string leader = await cluster.LeaderAsync();
-        TaskCompletionSource seen = new();
-        cluster.Network.Lose = (_, request) => request is TimeoutNowRequest && seen.TrySetResult();
+        cluster.Network.Lose = static (_, request) => request is TimeoutNowRequest;
         string? error = await cluster[leader].Node.TransferLeadershipAsync();
         Assert.StartsWith("failed to make TimeoutNow RPC to ", error, StringComparison.Ordinal);
         await cluster.ProposeAsync(leader, 5);

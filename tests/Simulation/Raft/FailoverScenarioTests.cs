@@ -48,6 +48,56 @@ public class FailoverScenarioTests
     });
 
     [Fact]
+    public void Stalls_that_hit_every_leader_cause_one_election_but_a_hanging_disk_another() => Run((cluster, leader, _) =>
+    {
+        leader.Writer.StalledUntil = cluster.Time.Now + Seconds(3);
+        AssertReplaced(cluster, leader, 1.5);
+        SimServer next = cluster.Leader!;
+        for (int i = 0; i < 5; i++)
+        {
+            next.Writer.StalledUntil = cluster.Time.Now + Seconds(3);
+            AssertStable(cluster, 5);
+        }
+
+        next.Writer.StalledUntil = cluster.Time.Now + Seconds(20);
+        AssertReplaced(cluster, next, 12);
+    }, seeds: 2);
+
+    [Fact]
+    public void A_transfer_passes_over_the_voters_that_are_stopping() => Run((cluster, leader, followers) =>
+    {
+        SimServer remaining = followers[(int)cluster.Seed % followers.Length];
+        foreach (SimServer server in cluster.Servers.Where(server => server != remaining)) server.Core.DeclineLeadership();
+        leader.HandOver(null);
+        AssertReplaced(cluster, leader, 0.3);
+        Assert.Same(remaining, cluster.Leader);
+        Restart(cluster, except: remaining);
+    });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_stopping_voter_is_elected_only_if_no_other_has_the_log(bool isBehind) => Run((cluster, leader, followers) =>
+    {
+        SimServer remaining = followers[0];
+        if (isBehind) remaining.Crash(rejectsQuickly: true);
+        cluster.Run(Seconds(1));
+        foreach (SimClient client in cluster.Workload) client.Stopped = true;
+        cluster.Run(Seconds(2));
+        foreach (SimServer server in followers[1..]) server.Core.DeclineLeadership();
+        leader.Crash(rejectsQuickly: true);
+        if (isBehind) remaining.Start();
+        AssertReplaced(cluster, leader, 6);
+        Assert.Equal(isBehind, cluster.Leader != remaining);
+        Restart(cluster, except: remaining);
+        foreach (SimClient client in cluster.Workload)
+        {
+            client.Stopped = false;
+            client.Start();
+        }
+    });
+
+    [Fact]
     public void Short_periods_of_slowness_cause_no_election() => Run((cluster, leader, _) =>
     {
         for (int i = 0; i < 3; i++)
@@ -149,6 +199,16 @@ public class FailoverScenarioTests
     });
 
     private static TimeSpan Seconds(double seconds) => TimeSpan.FromSeconds(seconds);
+
+    /// <summary>Lets the stopping servers return, so that the run's final checks find a healthy cluster.</summary>
+    private static void Restart(SimCluster cluster, SimServer except)
+    {
+        foreach (SimServer server in cluster.Servers.Where(server => server != except))
+        {
+            server.Crash(rejectsQuickly: true);
+            server.Start();
+        }
+    }
 
     private static void AssertStable(SimCluster cluster, double seconds)
     {

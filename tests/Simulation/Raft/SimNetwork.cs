@@ -177,7 +177,7 @@ internal sealed class SimNetwork(SimCluster cluster, SeededRandom random, Seeded
                 case (PreVoteRequest request, PreVoteResponse actual):
                     core.OnPreVoteResponse(now, peerId, request, actual);
                     break;
-                case (TimeoutNowRequest, TimeoutNowResponse):
+                case (TimeoutNowRequest, TimeoutNowResponse { IsDeclined: false }):
                     break;
                 case (InstallSnapshotRequest request, InstallSnapshotResponse installResponse):
                     core.OnSnapshotResponse(now, peerId, request, installResponse);
