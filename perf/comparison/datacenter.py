@@ -106,7 +106,7 @@ class Datacenter(SecuredCluster):
         """Makes the client agent prefer a follower, as two of three client agents do.
 
         Agents choose their server at random and rebalance every few minutes. Forwarding by a follower can double the cost of a request, so
-        the choice would otherwise decide the comparison. In both products, an RPC that fails moves the agent to its next server.
+        the choice would otherwise decide the comparison. In both products, an RPC without a route moves the agent to its next server.
         """
         def reads_from_follower():
             time.sleep(0.005)
@@ -117,7 +117,7 @@ class Datacenter(SecuredCluster):
             if any(reads_from_follower() for _ in range(5)):
                 return True
             with contextlib.suppress(urllib.error.HTTPError):
-                self.client.call("/v1/kv/secret/denied")
+                self.client.call("/v1/kv/ready?dc=missing")
             return False
 
         until("the client agent to use a follower", try_next_server)

@@ -72,7 +72,7 @@ def count_bytes_sent(client: Agent, server: Agent) -> int:
 
 
 def try_next_server(cluster: SecuredCluster, client: Agent) -> Agent | None:
-    """Moves the client to its next server, as any failed RPC does. Returns that server if it is a follower."""
+    """Moves the client to its next server, as an RPC without a route does. Returns that server if it is a follower."""
     with contextlib.suppress(urllib.error.HTTPError):
         cluster.read("/v1/kv/ready?dc=missing", client)
     before: dict[Agent, int] = {server: count_bytes_sent(client, server) for server in cluster.servers}
@@ -121,4 +121,5 @@ def run(program: str, scenario: Scenario, level: int | None) -> dict[str, str]:
 
 def section(options: argparse.Namespace, programs: list[str]) -> Iterator[list[str]]:
     yield from columns("The longest wait through a client agent", programs,
-                       lambda program: ((scenario.title, run(program, scenario, options.level)) for scenario in SCENARIOS))
+                       lambda program: ((scenario.title, run(program, scenario, options.level)) for scenario in SCENARIOS),
+                       options.baseline)

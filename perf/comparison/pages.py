@@ -22,10 +22,12 @@ def table(rows):
     yield from map(line, rows)
 
 
-def columns(title, programs, measure):
+def columns(title, programs, measure, baseline=None):
     """Yields the rows of a table with a column for each program. `measure` yields a program's cells, each with the label of its row.
-    In place of a cell, a dictionary adds a row for each of its entries."""
+    In place of a cell, a dictionary adds a row for each of its entries. `baseline` is an earlier build, for a last column."""
     names, rows = ["Consul.Fast", "Consul"][:len(programs)], {}
+    if baseline:
+        names, programs = [*names, "earlier build"], [*programs, baseline]
     for name, program in zip(names, programs):
         for subject, cells in measure(program):
             for part, cell in cells.items() if isinstance(cells, dict) else [("", cells)]:

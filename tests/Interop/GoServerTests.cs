@@ -25,7 +25,7 @@ public sealed class GoServerTests : AsyncDisposableTest
 
     private readonly TimerWheel _timers = new();
     private readonly TcpDialer _dialer = new();
-    private readonly ServerList _servers = new();
+    private readonly ServerList _servers = new("c1", TimeProvider.System);
     private readonly RpcPoolSettings _settings = new() { Datacenter = "dc1" };
     private readonly RpcPool _pool;
     private readonly RpcServices _services;

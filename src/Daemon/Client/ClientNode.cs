@@ -6,8 +6,6 @@ using Consul.Fast.Daemon.Grpc;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Role;
 using Consul.Fast.Daemon.Rpc;
-using Consul.Fast.Daemon.Rpc.Messages;
-using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Rpc.Overload;
 using Consul.Fast.Daemon.Telemetry;
 using Consul.Fast.Net.Metrics;
@@ -28,13 +26,10 @@ internal sealed class ClientNode : IAgentRole
     private readonly RpcPool _pool;
     private readonly RpcLimiter _limiter;
     private readonly ServerCaller _caller;
-    private readonly ServerRebalancer _rebalancer;
-    private readonly ReplicaSelector _replicas;
-    private readonly LagMonitor _monitor;
+    private readonly ServerProber _prober;
     private readonly OutdatedServers _outdated = new();
     private readonly WriteIdSupport _writeIds;
     private readonly AgentConfig _config;
-    private readonly TimeProvider _time;
 
     /// <param name="masterToken">The agent master token, empty for none.</param>
     /// <param name="clusterSize">Returns the number of members in the LAN pool.</param>
@@ -42,7 +37,8 @@ internal sealed class ClientNode : IAgentRole
         AgentConfig config, Func<string> masterToken, Func<int> clusterSize, TcpDialer tcp, TimerWheel timers, TimeProvider time,
         IMetrics metrics, ILoggerFactory loggers, AuditLog? audit)
     {
-        (_config, _time) = (config, time);
+        _config = config;
+        Servers = new ServerList(config.Node.Name, time);
         Dialer = tcp;
         var dialer = new RpcDialer(tcp);
         var settings = new RpcPoolSettings { Datacenter = config.Node.Datacenter, Yamux = PoolYamux };
@@ -51,15 +47,12 @@ internal sealed class ClientNode : IAgentRole
         _writeIds = new WriteIdSupport(_outdated, config.Node.Datacenter);
         ILogger logger = loggers.CreateLogger("agent.client");
         Finder = new ServerFinder(Servers, config.Node.Datacenter, logger);
-        _monitor = new LagMonitor(Servers, MeasureLagAsync, time, logger);
-        _caller = new ServerCaller(_pool, Servers, _limiter, config.Server.RpcHoldTimeout, timers, time)
+        _caller = new ServerCaller(_pool, Servers, _limiter, config.Server.RpcHoldTimeout, timers, time, () => HasOutdatedServers)
         {
             Timeout = config.Limits.RpcClientTimeout,
             WriteIds = _writeIds,
-            LagSeen = _monitor.RequestCheck,
         };
-        _rebalancer = new ServerRebalancer(Servers, IsHealthyAsync, clusterSize, time, logger);
-        _replicas = new ReplicaSelector(Servers, config.Node.Name, MeasureLagAsync, time, metrics, logger);
+        _prober = new ServerProber(Servers, server => ServerLag.ProbeAsync(_pool, server), clusterSize, time, metrics, logger);
         var methods = new RemoteMethods(_caller, _outdated, config.Node.Datacenter, time);
         var services = new RpcServices(
             new GrpcLeaderTransfer(methods, Servers, tcp, time),
@@ -76,7 +69,7 @@ internal sealed class ClientNode : IAgentRole
     }
 
     /// <summary>The servers of the local datacenter; empty until they are discovered.</summary>
-    public ServerList Servers { get; } = new();
+    public ServerList Servers { get; }
 
     public ServerFinder Finder { get; }
 
@@ -120,12 +113,10 @@ internal sealed class ClientNode : IAgentRole
         _caller.Timeout = config.Limits.RpcClientTimeout;
     }
 
-    /// <summary>Starts rebalancing RPCs across the servers.</summary>
+    /// <summary>Starts probing the servers.</summary>
     public Task StartAsync(Task firstJoin)
     {
-        _rebalancer.Start();
-        _replicas.Start();
-        _monitor.Start();
+        _prober.Start();
         return Task.CompletedTask;
     }
 
@@ -133,23 +124,7 @@ internal sealed class ClientNode : IAgentRole
 
     public async ValueTask DisposeAsync()
     {
-        await _rebalancer.DisposeAsync();
-        await _replicas.DisposeAsync();
-        await _monitor.DisposeAsync();
+        await _prober.DisposeAsync();
         await _pool.DisposeAsync();
     }
-
-    /// <summary>Reads the checks of a node that does not exist, so that the reply has only metadata and needs no permission.</summary>
-    private async Task<TimeSpan?> MeasureLagAsync(RpcServerAddress server)
-    {
-        if (_pool.Liveness.WasFoundSilent(server)) return null;
-        using var timeout = new CancellationTokenSource(ReplicaSelector.Interval, _time);
-        var request = new NodeSpecificRequest { Node = "_replica-lag", Datacenter = server.Datacenter, AllowStale = true };
-        var response = await _pool.CallAsync(server, HealthMethods.NodeChecks.Call, request, timeout.Token);
-        if (response.Error is not { } error) return ServerLag.Measure(response.Value.Meta);
-        // A server that rejects the probe, as under a rate limit, shows no lag. Leaving it would only shift the load.
-        return response.Outcome == RpcOutcome.Rejected && !RetryRule.IsServerSpecific(error) ? TimeSpan.Zero : null;
-    }
-
-    private async Task<bool> IsHealthyAsync(RpcServerAddress server) => await MeasureLagAsync(server) <= ServerLag.Max;
 }

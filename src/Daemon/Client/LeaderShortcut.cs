@@ -34,12 +34,6 @@ internal sealed class LeaderShortcut(RpcPool pool, ServerList servers, TimerWhee
         return servers.Leader is { } leader && timers.Time.GetElapsedTime(Volatile.Read(ref _confirmedAt), now) < Lifetime ? leader : null;
     }
 
-    /// <summary>Stops using a server as the leader after a failed RPC, unless the error concerns only the request.</summary>
-    public void NoteFailed(RpcServerAddress server, RpcOutcome outcome, string error)
-    {
-        if (outcome != RpcOutcome.Rejected || RetryRule.IsServerSpecific(error)) servers.ForgetLeader(server);
-    }
-
     private bool IsForLeader<TRequest, TReply>(ServiceMethod<TRequest, TReply> method, TRequest request)
     {
         bool needsLeader = method.Route switch
@@ -80,6 +74,13 @@ internal sealed class LeaderShortcut(RpcPool pool, ServerList servers, TimerWhee
         if (reply.Error is not null) return null;
         RpcServerAddress? leader = servers.All.FirstOrDefault(server => server.EndPoint.ToString() == reply.Value.Value);
         if (leader is null || leader == preferred) return leader;
+        if (servers.HasBetter(leader))
+        {
+            // An overdue RPC would leave this server again, until a probe has cleared it.
+            servers.RequestProbe(leader);
+            return null;
+        }
+
         return (await pool.CallAsync(leader, StatusMethods.Ping.Call, default(RpcNothing), cancellation)).Error is null ? leader : null;
     }
 }

@@ -1,5 +1,7 @@
 using System.Runtime.CompilerServices;
 using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Net.Tasks;
 using Consul.Fast.Net.Timers;
 using Microsoft.Extensions.ObjectPool;
@@ -8,12 +10,13 @@ namespace Consul.Fast.Daemon.Client;
 
 /// <summary>
 /// Hedges reads: if a server has not replied in time, the read is also sent to the next server, and the first reply wins. A server that
-/// loses moves to the end of the server list. A reply from a server that has lost contact with the leader wins only if no other arrives.
-/// A read of another datacenter is hedged only if its server is silent, because every server would fetch it over the same WAN.
-/// A read that gets a prompt reply allocates nothing here. Thread safe.
+/// loses is reported to the server list. A reply from a server that has lost contact with the leader wins only if no other arrives.
+/// A read of another datacenter is hedged only if its server or that server's link is silent, because every server would fetch it over the
+/// same WAN. A read that gets a prompt reply allocates nothing here. Thread safe.
 /// </summary>
 /// <param name="limiter">Rate-limits this agent's RPCs, including hedges.</param>
-internal sealed class ReadHedger(RpcPool pool, ServerList servers, RpcLimiter limiter, TimerWheel timers)
+/// <param name="hasConsulServers">Returns whether a server may run Consul, which logs an error for each RPC that it does not know.</param>
+internal sealed class ReadHedger(RpcPool pool, ServerList servers, RpcLimiter limiter, TimerWheel timers, Func<bool>? hasConsulServers)
 {
     internal static readonly TimeSpan Delay = OverdueWatch.Interval;
 
@@ -69,8 +72,7 @@ internal sealed class ReadHedger(RpcPool pool, ServerList servers, RpcLimiter li
     private async Task<RpcResponse<RpcResult<TReply>>?> OvertakeAsync<TRequest, TReply>(
         Attempt<TRequest, TReply> slow, CancellationToken cancellation)
     {
-        while (slow.IsRemote && !cancellation.IsCancellationRequested && !pool.Liveness.IsSilent(slow.Server))
-            await Task.Delay(Delay / 2, timers.Time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (slow.IsRemote) await AwaitSilentRouteAsync(slow.Server, slow.Read.Datacenter, cancellation);
         if (cancellation.IsCancellationRequested) return null;
         RateLimiter budget = slow.Read.AllowStale ? _staleBudget : _leaderBudget;
         // Reads that still wait for a server that has been passed over need no budget: they must all move.
@@ -85,8 +87,7 @@ internal sealed class ReadHedger(RpcPool pool, ServerList servers, RpcLimiter li
             RpcResponse<RpcResult<TReply>> response = await CallAsync(next, cancellation);
             if (RpcErrors.IsClientOverload(response.Error ?? "")) break;
             bool isUnusable = response.Error is { } error
-                ? response.Outcome != RpcOutcome.Rejected || RetryRule.IsServerSpecific(error)
-                : ServerLag.IsShownBy(next.Server, slow.Read, response.Value.Meta);
+                ? RetryRule.IsServerFailure(response.Outcome, error) : ServerLag.IsShownBy(next.Server, slow.Read, response.Value.Meta);
             if (!isUnusable) return Accept(next.Server, response);
             passedOver.Add(next.Server);
             if (response.Error is null) lagging ??= (next.Server, response);
@@ -96,12 +97,31 @@ internal sealed class ReadHedger(RpcPool pool, ServerList servers, RpcLimiter li
         await Task.Delay(LaggingDelay, timers.Time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return cancellation.IsCancellationRequested ? null : Accept(fallback.Server, fallback.Response);
 
-        // Demoting only the slow server could put a lagging server first.
+        // Reporting only the slow server could put a lagging server first.
         RpcResponse<RpcResult<TReply>> Accept(RpcServerAddress winner, RpcResponse<RpcResult<TReply>> response)
         {
-            foreach (RpcServerAddress server in passedOver.Where(server => server != winner)) servers.Demote(server);
+            foreach (RpcServerAddress server in passedOver.Where(server => server != winner)) servers.ReportOvertaken(server);
             slow.Read.Affinity?.Server = winner;
             return response;
+        }
+    }
+
+    /// <summary>
+    /// Completes when a server is silent, when the other datacenter is silent for that server, or on cancellation. Only the server can tell
+    /// a broken link from a large reply in transit. An earlier release rejects the question, which is then not repeated.
+    /// </summary>
+    private async Task AwaitSilentRouteAsync(RpcServerAddress server, string datacenter, CancellationToken cancellation)
+    {
+        var request = new DcSpecificRequest { Datacenter = datacenter };
+        Task<RpcResponse<RpcResult<bool>>>? question = null;
+        for (TimeSpan waited = TimeSpan.Zero; !pool.Liveness.IsSilent(server); waited += Delay / 2)
+        {
+            RpcResponse<RpcResult<bool>>? reply = question is { IsCompleted: true } ? await question : null;
+            if (reply is { IsSuccess: true, Value.Value: true }) return;
+            bool isDue = question is null ? waited >= ServerLiveness.SilenceMax && hasConsulServers?.Invoke() != true
+                : reply is { IsSuccess: true };
+            if (isDue) question = pool.CallAsync(server, StatusMethods.IsDatacenterSilent.Call, request, cancellation).AsTask();
+            if (!await timers.Time.SleepAsync(Delay / 2, cancellation)) return;
         }
     }
 

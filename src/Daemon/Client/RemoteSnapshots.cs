@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Daemon.Client;
 
@@ -10,17 +11,23 @@ internal sealed class RemoteSnapshots(SnapshotCaller caller, ServerList servers,
     {
         if (servers.Head is not { } server) return RpcResult<Stream>.Fail(RpcErrors.NoServers);
         if (!limiter.TryStart()) return RpcResult<Stream>.Fail(RpcErrors.RateLimited);
-        RpcResult<Stream> saved = await caller.SaveAsync(server, request);
-        if (saved.Error is not null) servers.NotifyFailed(server);
-        return saved;
+        DialResult dialed = await caller.DialAsync(server, request.Cancellation);
+        return Report(server, dialed, dialed.Succeeded ? await caller.SaveAsync(dialed.Connection, request) : default);
     }
 
     public async ValueTask<RpcResult<IReadOnlyList<string>>> RestoreAsync(DcSpecificRequest request, Stream archive)
     {
         if (servers.Head is not { } server) return RpcResult<IReadOnlyList<string>>.Fail(RpcErrors.NoServers);
         if (!limiter.TryStart()) return RpcResult<IReadOnlyList<string>>.Fail(RpcErrors.RateLimited);
-        RpcResult<IReadOnlyList<string>> restored = await caller.RestoreAsync(server, request, archive);
-        if (restored.Error is not null) servers.NotifyFailed(server);
-        return restored;
+        DialResult dialed = await caller.DialAsync(server, request.Cancellation);
+        return Report(server, dialed, dialed.Succeeded ? await caller.RestoreAsync(dialed.Connection, request, archive) : default);
+    }
+
+    /// <summary>Reports a failure of the server, and returns the operation's result or the error of its dial.</summary>
+    private RpcResult<T> Report<T>(RpcServerAddress server, DialResult dialed, RpcResult<T> result)
+    {
+        if (!dialed.Succeeded || (result.Error is { } error && RetryRule.IsServerFailure(RpcOutcome.Rejected, error)))
+            servers.ReportFailure(server);
+        return dialed.Succeeded ? result : RpcResult<T>.Fail(dialed.Error);
     }
 }

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Consul.Fast.Daemon.Client.Core;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Net.Tasks;
 using Consul.Fast.Net.Timers;
@@ -7,22 +8,23 @@ using Consul.Fast.Storage.Commands;
 namespace Consul.Fast.Daemon.Client;
 
 /// <summary>
-/// Sends an agent's RPCs to the first server in its datacenter's server list. When an RPC fails, that server moves to the end of the list,
-/// so that the next RPC uses another server. Reads that do not block are hedged, and a busy agent sends the first attempt
-/// to the leader where that saves forwarding (<see cref="LeaderShortcut"/>). A blocking query is resent when
-/// <see cref="LagMonitor"/> leaves its server, and any RPC that is safe to repeat when <see cref="OverdueWatch"/> does. Thread safe.
+/// Sends a client agent's RPCs to the first server of its <see cref="ServerList"/>, and reports what it saw to that list.
+/// <see cref="FailedAttempt"/> decides what follows an error. Reads that do not block are hedged, and a busy agent sends the first attempt
+/// to the leader where that saves forwarding (<see cref="LeaderShortcut"/>). Thread safe.
 /// </summary>
 /// <param name="pool">Connections to the servers.</param>
 /// <param name="servers">The known servers.</param>
 /// <param name="limiter">Rate-limits this agent's RPCs; every attempt counts.</param>
 /// <param name="hold">How long an RPC is retried while there is no leader.</param>
 /// <param name="timers">Times the hedges and the deadlines.</param>
+/// <param name="hasConsulServers">See <see cref="ReadHedger"/>.</param>
 internal sealed class ServerCaller(
-    RpcPool pool, ServerList servers, RpcLimiter limiter, TimeSpan hold, TimerWheel timers, TimeProvider time) : IServerFailover
+    RpcPool pool, ServerList servers, RpcLimiter limiter, TimeSpan hold, TimerWheel timers, TimeProvider time,
+    Func<bool>? hasConsulServers = null) : IServerFailover
 {
     private static readonly TimeSpan s_holdTolerance = TimeSpan.FromMilliseconds(500);
 
-    private readonly ReadHedger _hedger = new(pool, servers, limiter, timers);
+    private readonly ReadHedger _hedger = new(pool, servers, limiter, timers, hasConsulServers);
     private readonly LeaderShortcut _shortcut = new(pool, servers, timers);
     private long _timeoutTicks;
 
@@ -36,137 +38,116 @@ internal sealed class ServerCaller(
     /// <summary>Decides which writes get an ID; null to add none.</summary>
     public WriteIdSupport? WriteIds { get; init; }
 
-    /// <summary>Called when a reply or its delay suggests that a server has lost contact with the leader. Must not block.</summary>
-    public Action? LagSeen { get; init; }
+    /// <summary>Whether a server has joined that could drop the ID of a write, so that its retry could apply it twice.</summary>
+    private bool MayDropIds => WriteIds is { IsForwarded: false };
 
     /// <summary>Sends an RPC. Failures are returned as results with Consul's error messages, never thrown.</summary>
     [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     public async ValueTask<RpcResult<TReply>> CallAsync<TRequest, TReply>(ServiceMethod<TRequest, TReply> method, TRequest request)
     {
-        QueryRequest? read = method.AsRead(request);
-        CancellationToken cancellation = read?.Cancellation ?? CancellationToken.None;
-        bool isRepeatable = method.IsRepeatable(request);
-        if (read is null && request is IIdentifiedWrite write && WriteIds?.NeedsId(write) == true)
+        if (request is IIdentifiedWrite write && method.AsRead(request) is null && WriteIds?.NeedsId(write) == true)
             request = WriteRetry.AddId<TRequest>(write);
         var retry = new WriteRetry((request as IIdentifiedWrite)?.WriteId, time);
         HoldTimer held = retry.StartHold(hold);
-        int unreached = 0, moves = 0;
-        for (bool isFirst = true, wasMoved = false; ; isFirst = false, request = retry.Renew(request))
+        for (AttemptHistory history = default; ; request = retry.Renew(request))
         {
-            RpcServerAddress? leader = isFirst ? _shortcut.Choose(method, request) : null;
-            if ((leader ?? Choose(read, isFirst)) is not { } server) return retry.Fail<TReply>(RpcErrors.NoServers);
-            if (!limiter.TryStart() && !wasMoved) return retry.Fail<TReply>(RpcErrors.RateLimited);
+            if (Choose(method, request, history.IsFirst) is not { } server) return retry.Fail<TReply>(RpcErrors.NoServers);
+            if (!limiter.TryStart() && history.LastStep != NextStep.Move) return retry.Fail<TReply>(RpcErrors.RateLimited);
+
             long sentAt = time.GetTimestamp();
-            RpcDeadline? deadline = StartDeadline(read, cancellation);
-            CancellationToken attempt = deadline?.Token ?? cancellation;
-            using BlockingReads.Attempt? blocking =
-                isRepeatable && read is { MinQueryIndex: > 0 } ? servers.BlockingReads.Register(server, cancellation) : null;
-            CancellationToken watched = blocking?.Token ?? attempt;
-            OverdueWatch? watch = moves < OverdueWatch.MovesMax && MayMove(method, request)
-                ? OverdueWatch.Start(timers, this, server, onStranded: null, GetLongestWait(request), watched) : null;
-            RpcResponse<RpcResult<TReply>> response = await (isRepeatable && read is { MinQueryIndex: 0, WasQueued: false }
-                ? _hedger.CallAsync(server, method, request, attempt)
-                : pool.CallAsync(server, method.Call, request, watch?.Token ?? watched));
-            wasMoved = watch?.Finish(response.Outcome, watched) == true;
-            bool timedOut = attempt.IsCancellationRequested && !cancellation.IsCancellationRequested;
-            deadline?.Finish(timers);
-            if (response.Error is not { } error)
-            {
-                if (read is not null && ServerLag.IsShownBy(server, read, response.Value.Meta)) LagSeen?.Invoke();
-                return response.Value;
-            }
+            using AttemptScope scope = OpenScope(server, method, request, mayMove: history.Moves < OverdueWatch.MovesMax);
+            RpcResponse<RpcResult<TReply>> response = await SendAsync(server, method, request, scope.Token);
+            AttemptEnd end = scope.Finish(response.Outcome);
+            if (response.IsSuccess) return Accept(server, method.AsRead(request), response.Value);
 
-            // The caller of a blocking query has left, which says nothing about the server.
-            if (blocking is not null && cancellation.IsCancellationRequested) return retry.Fail<TReply>(error);
-            if (wasMoved || blocking is { WasMoved: true })
-            {
-                moves++;
-                retry.NoteAbandoned();
-                request = held.Resume(request, sentAt, isOrderly: true);
-                continue;
-            }
+            FailedAttempt failed = Describe(method, request, response, end, sentAt);
+            Report(server, failed);
+            NextStep step = history.Decide(failed with { HasOtherServer = servers.Head != server }, servers.Count);
+            if (step == NextStep.Move) retry.NoteAbandoned();
+            else retry.Record(failed.Outcome, failed.Error);
+            if (failed.ResumesWait) request = held.Resume(request, sentAt, failed.IsOrderly);
+            if (step == NextStep.Move) continue;
 
-            limiter.NoteFailed(server);
-            // The server is healthy, and moving on would spread the flood to the next one.
-            if (RpcErrors.IsClientOverload(error)) return retry.Fail<TReply>(error);
-            servers.NotifyFailed(server);
-            _shortcut.NoteFailed(server, response.Outcome, error);
-            if (timedOut) return retry.Fail<TReply>(RpcDeadline.Error);
-            bool lostLeader = isRepeatable && LostLeaderWhileBlocked(read!, error, sentAt);
-            bool canRetry = retry.Allows(response.Outcome, error) || lostLeader || RpcErrors.IsRetryElsewhere(error)
-                || RetryRule.AllowsInDatacenter(response.Outcome, isRepeatable, error)
-                || (method.IsPromptRead(request) && RetryRule.IsLeaderRejection(error));
-            if (cancellation.IsCancellationRequested || !canRetry) return retry.Fail<TReply>(error);
-            if (lostLeader || RetryRule.IsInterrupted(response.Outcome, error))
-                request = held.Resume(request, sentAt, response.IsPlannedStop);
-            bool isUnreachable = response.Outcome == RpcOutcome.NotSent && leader is null && ++unreached >= servers.Count;
-            if (held.IsOver || (isUnreachable && read is { IsUrgent: true })) return retry.Fail<TReply>(error);
-            // After a connection failure, try the next server immediately; back off only when all have been tried.
-            bool retriesNow = response.Outcome == RpcOutcome.NotSent ? !isUnreachable : isFirst && SkipsBackoff(server, read, error);
-            if (!retriesNow) await held.BackOffAsync(cancellation);
-            // A server that has joined since the first attempt could drop the ID.
-            if (retry.HasId && WriteIds is { IsForwarded: false }) return retry.Fail<TReply>(error);
+            string error = failed.Error;
+            if (step == NextStep.Fail || held.IsOver) return retry.Fail<TReply>(error);
+            if (step == NextStep.BackOff) await held.BackOffAsync(scope.Caller);
+            if (retry.HasId && MayDropIds) return retry.Fail<TReply>(error);
         }
     }
 
-    /// <summary>Pings the other servers one at a time, so that a pause of one server causes few new connections.</summary>
     bool IServerFailover.TryLeave(RpcServerAddress server, Action? onStranded)
     {
-        ServerLiveness liveness = pool.Liveness;
-        // A server that has joined since the write was sent could drop its ID.
-        if (WriteIds is { IsForwarded: false }) return false;
-        if (!liveness.IsSilent(server))
-        {
-            // A server that is cut off from the leader replies to pings, but holds the RPC.
-            servers.Overdue = server;
-            LagSeen?.Invoke();
-            return servers.Lagging.Contains(server) && servers.Head is { } head && head != server;
-        }
+        if (MayDropIds) return false;
+        // A server that is cut off from the leader replies to pings, but holds the RPC. Only a probe shows that.
+        if (pool.Liveness.IsSilent(server)) servers.ReportSilence(server);
+        else servers.RequestProbe(server);
+        return servers.HasBetter(server);
+    }
 
-        RpcServerAddress? next = servers.All.FirstOrDefault(other => other != server && !liveness.IsSilent(other));
-        if (next is null || !liveness.IsResponsive(next)) return false;
-        if (servers.IsInUse(server)) servers.Demote(server);
-        if (servers.Head != next) servers.Reorder([next]);
-        return true;
+    /// <summary>Only the first attempt goes to the leader or to a read replica, so that retries fall back to the preferred voter.</summary>
+    private RpcServerAddress? Choose<TRequest, TReply>(ServiceMethod<TRequest, TReply> method, TRequest request, bool isFirst)
+    {
+        if (isFirst && _shortcut.Choose(method, request) is { } leader) return leader;
+        QueryRequest? read = method.AsRead(request);
+        IReadOnlyList<RpcServerAddress> order = isFirst && read is { AllowStale: true } ? servers.ForStaleReads : servers.All;
+        RpcServerAddress? head = order is [var first, ..] ? first : null;
+        if (read?.Affinity is not { } affinity) return head;
+        bool isRetained = isFirst && affinity.Server is { } preferred && order.Contains(preferred);
+        return isRetained ? affinity.Server : affinity.Server = head;
+    }
+
+    private AttemptScope OpenScope<TRequest, TReply>(
+        RpcServerAddress server, ServiceMethod<TRequest, TReply> method, TRequest request, bool mayMove)
+    {
+        QueryRequest? read = method.AsRead(request);
+        var scope = new AttemptScope(timers, read?.Cancellation ?? CancellationToken.None);
+        if (read is not { MinQueryIndex: > 0 }) scope = scope.WithTimeout(Timeout);
+        else if (method.IsRepeatable(request)) scope = scope.WithBlockingReads(servers.BlockingReads, server);
+        if (!mayMove || !IsWatched(method, request)) return scope;
+        return scope.WithOverdueWatch(this, server, read is { MinQueryIndex: > 0 } ? read.LongestWait() : TimeSpan.Zero);
     }
 
     /// <summary>
     /// Selects the RPCs that are safe to repeat, but are not hedged. A server would have to reject the retry of a write that it redirects
     /// to the primary datacenter. Only the server knows when a blocking query without a wait time is due.
     /// </summary>
-    private bool MayMove<TRequest, TReply>(ServiceMethod<TRequest, TReply> method, TRequest request) =>
+    private bool IsWatched<TRequest, TReply>(ServiceMethod<TRequest, TReply> method, TRequest request) =>
         request is IIdentifiedWrite { WriteId: not null } write
             ? WriteIds is { } ids && ids.Covers(write) && !ids.MayBeRedirected(method, request)
             : method.IsRepeatable(request)
                 && method.AsRead(request) is { MinQueryIndex: 0, WasQueued: true } or { MinQueryIndex: > 0, MaxQueryTime.Ticks: > 0 };
 
-    private static TimeSpan GetLongestWait<TRequest>(TRequest request) =>
-        request is QueryRequest { MinQueryIndex: > 0 } query ? query.LongestWait() : TimeSpan.Zero;
+    private ValueTask<RpcResponse<RpcResult<TReply>>> SendAsync<TRequest, TReply>(
+        RpcServerAddress server, ServiceMethod<TRequest, TReply> method, TRequest request, CancellationToken cancellation) =>
+        method.IsPromptRead(request) && method.AsRead(request) is { WasQueued: false }
+            ? _hedger.CallAsync(server, method, request, cancellation) : pool.CallAsync(server, method.Call, request, cancellation);
 
-    /// <summary>
-    /// Returns whether the first retry is immediate, as when a server stops. Blocking queries back off, because they all fail together.
-    /// </summary>
-    private bool SkipsBackoff(RpcServerAddress failed, QueryRequest? read, string error) => read is { IsUrgent: true }
-        || (read is not { MinQueryIndex: > 0 } && servers.Head != failed
-            && (RetryRule.IsServerSpecific(error) || RetryRule.IsLeaderRejection(error)));
-
-    /// <summary>
-    /// Returns whether a query had been blocking when its server lost the leader. It then gets a second hold timeout, because an election
-    /// with default settings can take longer than one. A query that only waited for a leader fails after about one hold timeout.
-    /// </summary>
-    private bool LostLeaderWhileBlocked(QueryRequest read, string error, long sentAt) =>
-        read.MinQueryIndex > 0 && RetryRule.IsServerSpecific(error) && time.GetElapsedTime(sentAt) > hold + s_holdTolerance;
-
-    private RpcDeadline? StartDeadline(QueryRequest? read, CancellationToken cancellation) =>
-        read is not { MinQueryIndex: > 0 } && Timeout is { Ticks: > 0 } timeout ? RpcDeadline.Start(timers, timeout, cancellation) : null;
-
-    /// <summary>Only the first attempt of a stale read goes to a read replica, so its retries fall back to the voters.</summary>
-    private RpcServerAddress? Choose(QueryRequest? read, bool isFirst)
+    private RpcResult<TReply> Accept<TReply>(RpcServerAddress server, QueryRequest? read, in RpcResult<TReply> reply)
     {
-        IReadOnlyList<RpcServerAddress> order = isFirst && read is { AllowStale: true } ? servers.ForStaleReads : servers.All;
-        RpcServerAddress? head = order is [var first, ..] ? first : null;
-        if (read?.Affinity is not { } affinity) return head;
-        bool isRetained = isFirst && affinity.Server is { } preferred && order.Contains(preferred);
-        return isRetained ? affinity.Server : affinity.Server = head;
+        if (read is not null && ServerLag.IsShownBy(server, read, reply.Meta)) servers.RequestProbe(server);
+        return reply;
+    }
+
+    private FailedAttempt Describe<TRequest, TReply>(
+        ServiceMethod<TRequest, TReply> method, TRequest request, in RpcResponse<RpcResult<TReply>> response, AttemptEnd end,
+        long sentAt) =>
+        new(end, response.Outcome, end == AttemptEnd.TimedOut ? RpcDeadline.Error : response.Error!)
+        {
+            IsRepeatable = method.IsRepeatable(request),
+            HasWriteId = request is IIdentifiedWrite { WriteId: not null },
+            IsBlocking = method.AsRead(request) is { MinQueryIndex: > 0 },
+            IsUrgent = method.AsRead(request) is { IsUrgent: true },
+            OutlastedHold = time.GetElapsedTime(sentAt) > hold + s_holdTolerance,
+            IsPlannedStop = response.IsPlannedStop,
+        };
+
+    private void Report(RpcServerAddress server, in FailedAttempt failed)
+    {
+        // Blocking queries often end because their callers leave.
+        if (failed is { End: AttemptEnd.Moved } or { End: AttemptEnd.CallerLeft, IsBlocking: true }) return;
+        limiter.NoteFailed(server);
+        if (!failed.IsServerFailure) return;
+        servers.ReportFailure(server);
+        if (failed.Outcome == RpcOutcome.NotSent) servers.ReportSilence(server);
     }
 }

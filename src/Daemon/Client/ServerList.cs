@@ -1,43 +1,54 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+using System.Text;
+using Consul.Fast.Daemon.Client.Core;
 using Consul.Fast.Daemon.Rpc;
 
 namespace Consul.Fast.Daemon.Client;
 
 /// <summary>
-/// The servers of the agent's datacenter, in order of preference. Read replicas are listed apart from the voters: stale reads start at the
-/// selected replica, and other RPCs use a replica only if no voter is known. Thread safe; reads are lock-free.
+/// The servers of the agent's datacenter. Passes the senders' reports to <see cref="LocalRoute"/>, and publishes the order that it
+/// computes. Stale reads start at the selected read replica, and other RPCs use a replica only if no voter is known. Thread safe; the
+/// order is read without a lock.
 /// </summary>
 internal sealed class ServerList
 {
     private readonly Lock _gate = new();
-    private volatile RpcServerAddress[] _voters = [];
-    private volatile RpcServerAddress[] _replicas = [];
-    private volatile RpcServerAddress? _replica;
-    private volatile RpcServerAddress[] _all = [];
-    private volatile RpcServerAddress[] _forStaleReads = [];
+    private readonly LocalRoute _route = new(TimeSpan.Zero, Random.Shared.Next);
+    private readonly string _node;
+    private readonly TimeProvider _time;
+    private readonly long _start;
+    private volatile ServerOrder _order = ServerOrder.Empty;
     private RpcServerAddress? _leader;
 
-    /// <summary>Raised when servers are added, removed or reordered, but not when a server is rotated after a failed RPC.</summary>
+    /// <param name="node">This client's node name.</param>
+    public ServerList(string node, TimeProvider time) => (_node, _time, _start) = (node, time, time.GetTimestamp());
+
+    /// <summary>Raised when subscriptions may have to move to <see cref="StaleHead"/>. A failed RPC alone does not raise it.</summary>
     public event Action? Changed;
 
+    /// <summary>Raised after each report that may make a probe due.</summary>
+    public event Action? Reported;
+
     /// <summary>The number of known servers, including read replicas.</summary>
-    public int Count => _voters.Length + _replicas.Length;
+    public int Count => _order.Count;
 
     /// <summary>The preferred server, or null if none is known.</summary>
-    public RpcServerAddress? Head => _all is [var head, ..] ? head : null;
+    public RpcServerAddress? Head => _order.All is [var head, ..] ? head : null;
 
     /// <summary>The preferred server for stale reads and subscriptions, or null if none is known.</summary>
-    public RpcServerAddress? StaleHead => _forStaleReads is [var head, ..] ? head : null;
+    public RpcServerAddress? StaleHead => _order.ForStaleReads is [var head, ..] ? head : null;
 
     /// <summary>All voters, with the preferred server first; the read replicas if no voter is known.</summary>
-    public IReadOnlyList<RpcServerAddress> All => _all;
+    public IReadOnlyList<RpcServerAddress> All => _order.All;
 
     /// <summary>The selected read replica, if there is one, followed by <see cref="All"/>.</summary>
-    public IReadOnlyList<RpcServerAddress> ForStaleReads => _forStaleReads;
+    public IReadOnlyList<RpcServerAddress> ForStaleReads => _order.ForStaleReads;
 
-    public IReadOnlyList<RpcServerAddress> Replicas => _replicas;
+    /// <summary>The selected read replica, or null.</summary>
+    public RpcServerAddress? Replica => _order.Replica;
 
-    /// <summary>The read replica that <see cref="ReplicaSelector"/> has selected, or null.</summary>
-    public RpcServerAddress? Replica => _replica;
+    public bool HasReplicas => _order.HasReplicas;
 
     /// <summary>The leader that <see cref="LeaderShortcut"/> found last, or null. It may have lost leadership since.</summary>
     public RpcServerAddress? Leader
@@ -49,108 +60,110 @@ internal sealed class ServerList
     /// <summary>The server that the agent's subscriptions last connected to; null if none has, or it was replaced since.</summary>
     public RpcServerAddress? Subscribed { get; set; }
 
-    /// <summary>A server on which an RPC has been overdue since <see cref="LagMonitor"/> last checked, or null.</summary>
-    public RpcServerAddress? Overdue { get; set; }
-
-    /// <summary>The servers that the last check of <see cref="LagMonitor"/> left for a current one.</summary>
-    public IReadOnlyList<RpcServerAddress> Lagging { get; set; } = [];
-
     public BlockingReads BlockingReads { get; } = new();
+
+    private TimeSpan Now => _time.GetElapsedTime(_start);
 
     /// <summary>Returns whether new RPCs are sent to a server.</summary>
     public bool IsInUse(RpcServerAddress server) => Head == server || Leader == server || Replica == server;
 
-    /// <summary>Clears <see cref="Leader"/> if it is this server.</summary>
-    public void ForgetLeader(RpcServerAddress server)
+    public bool Contains(string node)
     {
-        if (Leader == server) Leader = null;
+        lock (_gate) return _route.Contains(node);
     }
 
-    /// <summary>Appends a server, or replaces the entry with the same node name.</summary>
+    /// <inheritdoc cref="LocalRoute.HasBetter(RpcServerAddress)"/>
+    public bool HasBetter(RpcServerAddress server)
+    {
+        lock (_gate) return _route.HasBetter(server);
+    }
+
+    /// <summary>
+    /// Appends a server, or replaces the entry with the same node name. Each client ranks the read replicas by a hash of both node names,
+    /// which spreads the clients evenly and moves few of them when a replica joins or leaves.
+    /// </summary>
     public void Add(RpcServerAddress server, bool isReadReplica = false)
     {
-        lock (_gate)
-        {
-            if (isReadReplica) Publish(Without(_voters, server.Node), With(_replicas, server), _replica);
-            else Publish(With(_voters, server), Without(_replicas, server.Node), _replica);
-        }
-
+        ulong rank = isReadReplica
+            ? BinaryPrimitives.ReadUInt64LittleEndian(SHA256.HashData(Encoding.UTF8.GetBytes($"{_node}/{server.Node}"))) : 0;
+        Update(route => route.Put(server, isReadReplica, rank));
         Changed?.Invoke();
     }
 
     /// <summary>Removes a server that left or failed.</summary>
-    public bool Contains(string node)
-    {
-        lock (_gate) return _voters.Any(server => server.Node == node) || _replicas.Any(server => server.Node == node);
-    }
-
     public void Remove(string node)
     {
-        lock (_gate) Publish(Without(_voters, node), Without(_replicas, node), _replica);
+        Update(route => route.Remove(node));
         Changed?.Invoke();
     }
 
-    /// <summary>Applies a new order, unless its first server has been removed. Servers missing from the new order go last.</summary>
-    public void Reorder(IReadOnlyList<RpcServerAddress> order)
-    {
-        lock (_gate)
-        {
-            if (order.Count == 0 || !_voters.Contains(order[0])) return;
-            Publish([.. order.Intersect(_voters), .. _voters.Except(order)], _replicas, _replica);
-        }
-
-        Changed?.Invoke();
-    }
-
-    /// <summary>Directs stale reads to a read replica, or to the voters if it is null or has been removed.</summary>
-    public void SelectReplica(RpcServerAddress? replica)
-    {
-        lock (_gate)
-        {
-            if (replica == _replica) return;
-            Publish(_voters, _replicas, replica);
-        }
-
-        Changed?.Invoke();
-    }
-
-    /// <summary>Moves an unresponsive voter to the end of the list, or deselects a replica. Subscriptions then leave it too.</summary>
-    public void Demote(RpcServerAddress server)
+    /// <inheritdoc cref="LocalRoute.Fail"/>
+    public void ReportFailure(RpcServerAddress server)
     {
         ForgetLeader(server);
-        lock (_gate)
-        {
-            if (_voters.Contains(server)) Publish([.. Without(_voters, server.Node), server], _replicas, _replica);
-            else if (server == _replica) Publish(_voters, _replicas, null);
-        }
+        Update(route => route.Fail(server));
+    }
 
+    /// <inheritdoc cref="LocalRoute.Overtake"/>
+    public void ReportOvertaken(RpcServerAddress server)
+    {
+        ForgetLeader(server);
+        Update(route => route.Overtake(server, Now));
         Changed?.Invoke();
     }
 
-    /// <summary>Moves a voter to the end of the list after a failed RPC, unless a concurrent RPC has already done so.</summary>
-    public void NotifyFailed(RpcServerAddress server)
+    /// <inheritdoc cref="LocalRoute.MarkSilent"/>
+    public void ReportSilence(RpcServerAddress server)
+    {
+        ForgetLeader(server);
+        if (Update(route => route.MarkSilent(server, Now))) Changed?.Invoke();
+    }
+
+    /// <summary>Has a server probed soon, after a late reply or one that shows lag.</summary>
+    public void RequestProbe(RpcServerAddress server)
+    {
+        bool isDueSooner;
+        lock (_gate) isDueSooner = _route.RequestProbe(server);
+        if (isDueSooner) Reported?.Invoke();
+    }
+
+    /// <summary>Returns the servers to probe now, and the time until the next probe.</summary>
+    /// <inheritdoc cref="LocalRoute.StartProbes" path="/param"/>
+    public (RpcServerAddress[] Started, TimeSpan Delay) StartProbes(IReadOnlyCollection<RpcServerAddress> inUse, int nodes)
     {
         lock (_gate)
         {
-            if (_voters.Length > 1 && _voters[0] == server) Publish([.. _voters[1..], server], _replicas, _replica);
+            TimeSpan now = Now;
+            (RpcServerAddress[] started, TimeSpan nextAt) = _route.StartProbes(inUse, nodes, now);
+            return (started, nextAt > now ? nextAt - now : TimeSpan.Zero);
         }
     }
 
-    private static RpcServerAddress[] With(RpcServerAddress[] servers, RpcServerAddress added) =>
-        Array.FindIndex(servers, server => server.Node == added.Node) is >= 0 and int known
-            ? [.. servers[..known], added, .. servers[(known + 1)..]] : [.. servers, added];
-
-    private static RpcServerAddress[] Without(RpcServerAddress[] servers, string node) =>
-        Array.FindAll(servers, server => server.Node != node);
-
-    private void Publish(RpcServerAddress[] voters, RpcServerAddress[] replicas, RpcServerAddress? replica)
+    /// <inheritdoc cref="LocalRoute.EndProbe"/>
+    public void EndProbe(RpcServerAddress address, TimeSpan? lag)
     {
-        RpcServerAddress? selected = Array.Find(replicas, each => each == replica);
-        RpcServerAddress[] all = voters.Length > 0 ? voters : [.. replicas.OrderBy(each => each != selected)];
-        _forStaleReads = selected is null || voters.Length == 0 ? all : [selected, .. voters];
-        _all = all;
-        _voters = voters;
-        _replicas = replicas;
-        _replica = selected;
+        bool hasMoved = Update(route => route.EndProbe(address, lag));
+        if (hasMoved || (Subscribed is { } subscribed && HasBetter(subscribed))) Changed?.Invoke();
+    }
+
+    private void ForgetLeader(RpcServerAddress server)
+    {
+        if (Leader == server) Leader = null;
+    }
+
+    /// <returns>Whether <see cref="StaleHead"/> has changed.</returns>
+    private bool Update(Action<LocalRoute> change)
+    {
+        bool hasMoved;
+        lock (_gate)
+        {
+            RpcServerAddress? before = StaleHead;
+            change(_route);
+            _order = _route.Order;
+            hasMoved = StaleHead != before;
+        }
+
+        Reported?.Invoke();
+        return hasMoved;
     }
 }

@@ -23,6 +23,20 @@ internal static class RetryRule
     public static bool AllowsAcrossDatacenters(RpcOutcome outcome, bool isRepeatable, string error) =>
         outcome == RpcOutcome.NotSent || RpcErrors.NeverArrived(error) || (isRepeatable && IsInterrupted(outcome, error));
 
+    /// <summary>For a write with an ID, which is retried even if its outcome is unknown.</summary>
+    public static bool AllowsWithId(RpcOutcome outcome, string error) =>
+        IsOutcomeUnknown(outcome, error) || (outcome == RpcOutcome.Rejected && IsServerSpecific(error));
+
+    /// <summary>Returns whether an error is due to the server or its connections, and not to the request.</summary>
+    public static bool IsServerFailure(RpcOutcome outcome, string error) =>
+        outcome != RpcOutcome.Rejected || IsServerSpecific(error) || IsLeaderChange(error) || IsUnforwarded(error)
+        || RpcErrors.IsNoPathToDatacenter(error) || RpcErrors.IsRetryElsewhere(error) || RpcErrors.IsUnknownMethod(error)
+        || error.EndsWith(RpcErrors.LeaderNotTracked, StringComparison.Ordinal);
+
+    /// <summary>Returns whether a server could not reach the next hop, so that the RPC has run nowhere.</summary>
+    public static bool IsUnforwarded(string error) =>
+        RpcErrors.NeverArrived(error) || error.EndsWith(RpcErrors.DatacenterUnreachable, StringComparison.Ordinal);
+
     /// <summary>Returns whether a connection was lost, on this hop or the next, after the RPC was sent.</summary>
     public static bool IsInterrupted(RpcOutcome outcome, string error) =>
         outcome == RpcOutcome.Broken ? !RpcErrors.IsUnusableReply(error) : outcome == RpcOutcome.Rejected && RpcErrors.IsEofLike(error);

@@ -44,11 +44,16 @@ internal struct WriteRetry(WriteId? id, TimeProvider time)
     /// <summary>Records a failed attempt. Returns whether the write's ID allows a retry.</summary>
     public bool Allows(RpcOutcome outcome, string error)
     {
-        if (!HasId) return false;
-        if (!RetryRule.IsOutcomeUnknown(outcome, error)) return outcome == RpcOutcome.Rejected && RetryRule.IsServerSpecific(error);
+        Record(outcome, error);
+        return HasId && RetryRule.AllowsWithId(outcome, error);
+    }
+
+    /// <summary>Records a failed attempt.</summary>
+    public void Record(RpcOutcome outcome, string error)
+    {
+        if (!HasId || !RetryRule.IsOutcomeUnknown(outcome, error)) return;
         // An earlier release may report a leader's rejection after an attempt with an unknown outcome. Any other error takes precedence.
         if (_unknownOutcome is null || RetryRule.IsLeaderRejection(_unknownOutcome)) _unknownOutcome = error;
-        return true;
     }
 
     /// <summary>Records an attempt that <see cref="OverdueWatch"/> canceled. Its server may still run it.</summary>

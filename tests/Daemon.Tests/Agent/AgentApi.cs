@@ -36,7 +36,7 @@ internal sealed class AgentApi : IAgentControl, IAsyncDisposable
             Addresses = Agent.Config.Addresses with { SerfLanBind = anyPort, SerfLanAdvertise = anyPort },
         };
         Pools = new GossipPools(config, TimeProvider.System, NullLoggerFactory.Instance);
-        _join = ClusterJoin.Create(Pools, config, static () => true, CloudFixture.Offline, TimeProvider.System, NullLoggerFactory.Instance, static () => { });
+        _join = ClusterJoin.Create(Pools, config, static () => null, CloudFixture.Offline, TimeProvider.System, NullLoggerFactory.Instance, static () => { });
     }
 
     public AgentHarness Agent { get; }

@@ -28,7 +28,7 @@ public sealed class SubscriptionFeedTests : IDisposable
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
 
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
-    private readonly ServerList _servers = new();
+    private readonly ServerList _servers = new("c1", TimeProvider.System);
     private readonly ServerStreams _streams;
     private readonly ServiceViews _views;
 

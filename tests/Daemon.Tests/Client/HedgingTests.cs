@@ -19,18 +19,17 @@ public sealed class HedgingTests : AsyncDisposableTest
     private readonly FakeTimeProvider _time = new();
     private readonly TimerWheel _poolTimers = new();
     private readonly TimerWheel _hedgeTimers;
-    private readonly ServerList _servers = new();
+    private readonly ServerList _servers = new("c1", TimeProvider.System);
     private readonly List<TcpListener> _listeners = [];
     private readonly RpcPool _pool;
     private readonly ServerCaller _caller;
-    private int _lagReports;
 
     public HedgingTests()
     {
         _hedgeTimers = new TimerWheel(_time);
         _pool = new RpcPool(new RpcDialer(new TcpDialer()), new RpcPoolSettings { Datacenter = "dc1" }, _poolTimers, NullLogger.Instance);
         var limiter = new RpcLimiter(new RateLimiter(-1, 0), NoMetrics.Instance);
-        _caller = new ServerCaller(_pool, _servers, limiter, TimeSpan.Zero, _hedgeTimers, _time) { LagSeen = () => _lagReports++ };
+        _caller = new ServerCaller(_pool, _servers, limiter, TimeSpan.Zero, _hedgeTimers, _time);
     }
 
     public override async ValueTask DisposeAsync()
@@ -95,7 +94,8 @@ public sealed class HedgingTests : AsyncDisposableTest
         long start = _time.GetTimestamp();
         Task<ulong> read = ReadIndexAsync();
         await _time.AdvanceUntil(ReadHedger.Delay, () => read.IsCompleted);
-        Assert.Equal((1UL, "cut-off", 1), (await read, _servers.Head!.Node, _lagReports));
+        Assert.Equal((1UL, "cut-off"), (await read, _servers.Head!.Node));
+        Assert.Contains("hung", _servers.StartProbes([], nodes: 3).Started.Select(static server => server.Node));
         Assert.True(_time.GetElapsedTime(start) >= ReadHedger.Delay + ReadHedger.LaggingDelay);
     }
 
@@ -107,7 +107,7 @@ public sealed class HedgingTests : AsyncDisposableTest
         await using var healthy = new ScriptedServer("healthy", static _ => "x");
         _servers.Add(healthy.Address);
         Task<RpcResult<string>> blocking = ReadAsync(new DcSpecificRequest { MinQueryIndex = 5, AllowStale = true });
-        _servers.Demote(hung);
+        _servers.ReportOvertaken(hung);
         await _servers.BlockingReads.MoveAsync(hung);
         Assert.Equal("x", (await blocking.WaitAsync(Until.Deadline)).Value);
         Assert.Empty(_servers.BlockingReads.ListServers());

@@ -19,7 +19,7 @@ public sealed class LeaderShortcutTests : AsyncDisposableTest
     private readonly FakeTimeProvider _time = new();
     private readonly TimerWheel _poolTimers = new();
     private readonly TimerWheel _callerTimers;
-    private readonly ServerList _servers = new();
+    private readonly ServerList _servers = new("c1", TimeProvider.System);
     private readonly RpcPool _pool;
     private readonly ServerCaller _caller;
     private readonly NamedServer[] _cluster;

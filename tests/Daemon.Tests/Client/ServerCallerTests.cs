@@ -25,7 +25,7 @@ public sealed class ServerCallerTests : AsyncDisposableTest
 
     /// <summary>Never fires, so that no read is hedged.</summary>
     private readonly TimerWheel _hedgeTimers = new(new FakeTimeProvider());
-    private readonly ServerList _servers = new();
+    private readonly ServerList _servers = new("c1", TimeProvider.System);
     private readonly RpcPool _pool;
 
     public ServerCallerTests() => _pool = new RpcPool(
@@ -76,13 +76,22 @@ public sealed class ServerCallerTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Failed_rpc_moves_its_server_to_the_end_of_the_list()
+    public async Task Denial_keeps_the_server_preferred()
     {
         await using var first = new ScriptedServer("a", static _ => RpcResult<string>.Fail("Permission denied"));
+        _servers.Add(first.Address);
+        _servers.Add(CreateUnreachable("b"));
+        Assert.Equal(("rpc error making call: Permission denied", first.Address), ((await Read()).Error, _servers.Head));
+    }
+
+    [Fact]
+    public async Task Failed_rpc_moves_its_server_to_the_end_of_the_list()
+    {
+        await using var first = new ScriptedServer("a", static _ => RpcResult<string>.Fail("No path to datacenter"));
         await using var second = new ScriptedServer("b", static _ => "leader");
         _servers.Add(first.Address);
         _servers.Add(second.Address);
-        Assert.Equal("rpc error making call: Permission denied", (await Read()).Error);
+        Assert.Equal("rpc error making call: No path to datacenter", (await Read()).Error);
         Assert.Equal("leader", (await Read()).Value);
         Assert.Equal("leader", (await Read()).Value);
         Assert.Equal((1, 2), (first.Calls, second.Calls));

@@ -40,7 +40,7 @@ public sealed class NewerServerTests : IMethodBinder
             stream.FindHeader(GrpcRouter.TokenHeader) == "right"
                 ? await GrpcRouter.ReplyAsync(stream, true, static (writer, success) => writer.WriteFlag(1, success))
                 : new GrpcStatus(GrpcCode.PermissionDenied, request.Id));
-        var servers = new ServerList();
+        var servers = new ServerList("c1", TimeProvider.System);
         servers.Add(new RpcServerAddress("dc1", "s1", port.Address, 2));
         var transfer = new GrpcLeaderTransfer(this, servers, new TcpDialer(), TimeProvider.System)
             .Bind(OperatorMethods.RaftTransferLeader);

@@ -15,7 +15,7 @@ public sealed class PoolListenerTests
     [Fact]
     public void Client_tracks_alive_servers()
     {
-        var servers = new ServerList();
+        var servers = new ServerList("c1", TimeProvider.System);
         var finder = new ServerFinder(servers, "dc1", NullLogger.Instance);
         int found = 0;
         finder.ServerUp += () => found++;
@@ -38,7 +38,7 @@ public sealed class PoolListenerTests
     [Fact]
     public void Server_that_has_become_a_client_is_forgotten_without_an_event_for_its_departure()
     {
-        var servers = new ServerList();
+        var servers = new ServerList("c1", TimeProvider.System);
         var finder = new ServerFinder(servers, "dc1", NullLogger.Instance);
         var outdated = new OutdatedServers();
         foreach (Member member in (Member[])[ServerMember("n1"), ClientMember("n1")])

@@ -40,6 +40,17 @@ internal static class StatusMethods
         RateClass = RequestClass.Exempt,
     };
 
+    /// <summary>
+    /// Returns whether the responding server has found all servers of another datacenter silent. Consul does not have this method.
+    /// </summary>
+    public static readonly ServiceMethod<DcSpecificRequest, bool> IsDatacenterSilent = new(
+        "Status.IsDatacenterSilent", MethodRoute.Anywhere, RpcScheduling.Inline,
+        DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read, ReplyForm.Flag)
+    {
+        Access = new("none") { IsOpen = true },
+        RateClass = RequestClass.Exempt,
+    };
+
     /// <summary>Returns the leader's commit index, when the leader would serve a default read. Consul does not have this method.</summary>
     public static readonly ServiceMethod<DcSpecificRequest, ReadIndex> ReadIndex = new(
         "Status.ReadIndex", MethodRoute.Leader, RpcScheduling.Inline,

@@ -74,6 +74,10 @@ internal sealed class DatacenterCaller(
         }
     }
 
+    /// <summary>Returns whether the overdue RPCs to a datacenter have found all its servers silent.</summary>
+    public bool WasFoundSilent(string datacenter) =>
+        routes.ListServers(datacenter) is { Count: > 0 } all && all.All(pool.Liveness.WasFoundSilent);
+
     /// <summary>Pings all servers of the datacenter together, so that its loss is known as early as the loss of one server.</summary>
     bool IServerFailover.TryLeave(RpcServerAddress server, Action? onStranded)
     {

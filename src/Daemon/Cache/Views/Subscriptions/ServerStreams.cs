@@ -115,7 +115,7 @@ internal sealed class ServerStreams : IDisposable
             }
 
             error = dialed.Error!;
-            _servers.NotifyFailed(server);
+            _servers.ReportFailure(server);
         }
 
         throw new HttpRequestException(error);
