@@ -79,6 +79,37 @@ public sealed class PlannedStopTests
     });
 
     [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public Task Leader_hands_over_to_a_server_that_stays(int stopping) => VirtualCluster.RunAsync(1, async cluster =>
+    {
+        ClusterAgent[] servers = await cluster.StartServersAsync(5);
+        ClusterAgent leader = await cluster.AgreeOnLeaderAsync(5), client = await cluster.StartClientAsync(servers);
+        await cluster.PutAsync(client, "watched", "old");
+        await cluster.Delay(12 * s_second);
+        Task<TimeSpan[]> waits = SendAsync(cluster, client, TimeSpan.FromMilliseconds(45));
+        await cluster.Delay(0.2 * s_second);
+        await Task.WhenAll(servers.Where(server => server != leader).ElementAt(stopping).TerminateAsync(), leader.TerminateAsync());
+        Assert.InRange((await waits).Max().TotalSeconds, 0, 1);
+    });
+
+    [Fact]
+    public Task Consistent_query_on_the_leader_follows_a_transfer() => VirtualCluster.RunAsync(1, async cluster =>
+    {
+        await cluster.StartServersAsync(3);
+        ClusterAgent leader = await cluster.AgreeOnLeaderAsync(3);
+        await cluster.PutAsync(leader, "watched", "old");
+        string path = $"/v1/kv/watched?raw&consistent&index={(await leader.Api.Get("/v1/kv/watched")).Index}";
+        Task<AgentResponse[]> queries = Task.WhenAll(cluster.RunningServers().Select(server => server.Api.Get(path)));
+        await cluster.Delay(20 * s_second);
+        Assert.Null(await leader.Server.Consensus.TransferLeadershipAsync());
+        await cluster.PutAsync(leader, "watched", "new");
+        Assert.All(await queries, static query => Assert.Equal("new", query.Text));
+    });
+
+    [Theory]
     [InlineData(1, false)]
     [InlineData(3, true)]
     public Task Leave_first_releases_dataplanes_if_they_can_move(int count, bool isReleased) => VirtualCluster.RunAsync(1, async cluster =>

@@ -133,6 +133,9 @@ internal class ServiceMethod<TRequest, TReply>(
     /// <summary>Creates a custom network handler that replaces the default one.</summary>
     public Func<Func<TRequest, ValueTask<RpcResult<TReply>>>, RpcMethod>? Special { get; init; }
 
+    /// <summary>Whether the method is a write that does no harm if it runs twice, so that it is retried like a read.</summary>
+    public bool IsRepeatableWrite { get; init; }
+
     /// <summary>Whether overload protection applies.</summary>
     public bool MayQueue => !IsOverloadExempt && (IsWrite || (Route == MethodRoute.Read && Audit is null));
 
@@ -140,7 +143,7 @@ internal class ServiceMethod<TRequest, TReply>(
     public QueryRequest? AsRead(TRequest request) => IsWrite ? null : request as QueryRequest;
 
     /// <summary>Returns whether the RPC may be retried when it is unknown whether it ran.</summary>
-    public bool IsRepeatable(TRequest request) => Audit is null && AsRead(request) is not null;
+    public bool IsRepeatable(TRequest request) => IsRepeatableWrite || (Audit is null && AsRead(request) is not null);
 
     /// <summary>Returns whether the RPC is repeatable and does not block, so that a late reply is a sign of trouble.</summary>
     public bool IsPromptRead(TRequest request) => Audit is null && AsRead(request) is { MinQueryIndex: 0 };

@@ -6,7 +6,7 @@ namespace Consul.Fast.Daemon.Server;
 
 /// <summary>
 /// The Raft steps before a server stops: a leader transfers its leadership, and a server that leaves permanently is removed from its
-/// cluster, so that the quorum size shrinks first. Used once, by a single caller.
+/// cluster, so that the quorum size shrinks first. Used once.
 /// </summary>
 /// <param name="id">This server's Raft ID.</param>
 internal sealed class LeaveSequence(
@@ -24,7 +24,11 @@ internal sealed class LeaveSequence(
     /// <summary>Bounds the transfer of a stopping leader. For a leaving one, bounds only the waits before and after the transfer.</summary>
     private static readonly TimeSpan TransferTimeout = TimeSpan.FromSeconds(2);
 
-    private bool _isLeader;
+    /// <summary>Whether no other server took over, so that no leader is going to remove this server.</summary>
+    private volatile bool _hasRemainedLeader;
+
+    /// <summary>The term in which <see cref="HandOverAsync"/> last found this server to be the leader.</summary>
+    private ulong _handedOverTerm;
 
     private ClusterConfiguration Configuration => consensus.Configuration.Configuration;
 
@@ -39,6 +43,10 @@ internal sealed class LeaveSequence(
     /// <param name="isReachable">Probes another server. Returns false on cancellation.</param>
     public async Task StepDownAsync(Func<ServerTags, CancellationToken, Task<bool>> isReachable)
     {
+        // This server may be about to win an election that began before it declined leadership.
+        long start = time.GetTimestamp();
+        while (consensus.Status.Role == RaftRole.Candidate && time.GetElapsedTime(start) < ProbeTimeout)
+            await Task.Delay(PollInterval, time);
         if (consensus.Status.Role != RaftRole.Leader || Voters.Length <= 1 || !SupportsTransfer) return;
         if (!await HasOtherQuorumAsync(isReachable)) ServerLog.NoSuccessor(logger);
         else if (await TransferAsync(awaitsOutcome: false) is { } error) ServerLog.StopsAsLeader(logger, error);
@@ -51,21 +59,32 @@ internal sealed class LeaveSequence(
     /// </summary>
     public async Task HandOverAsync()
     {
-        _isLeader = consensus.Status.Role == RaftRole.Leader;
-        if (!_isLeader || Voters.Length <= 1) return;
-        if (SupportsTransfer)
+        RaftStatus status = consensus.Status;
+        if (status.Role != RaftRole.Leader) return;
+        _handedOverTerm = status.Term;
+        if (Voters.Length > 1 && SupportsTransfer)
         {
-            if (await TransferAsync(awaitsOutcome: true) is not { } error)
-            {
-                _isLeader = false;
-                return;
-            }
-
+            if (await TransferAsync(awaitsOutcome: true) is not { } error) return;
             ServerLog.LeavesAsLeader(logger, error);
         }
 
+        _hasRemainedLeader = true;
+        if (Voters.Length <= 1) return;
         ProposalResult removed = await consensus.ChangeConfigurationAsync(new ConfigurationChange(ConfigurationChangeKind.Remove, id));
         if (removed.Error is not null) ServerLog.SelfNotRemoved(logger, removed.Error);
+    }
+
+    /// <summary>
+    /// Hands over whenever this server is elected during its leave. That happens if an election had already begun, or if no other voter
+    /// has the whole log.
+    /// </summary>
+    public async Task HandOverAgainAsync(Task until)
+    {
+        while (!until.IsCompleted)
+        {
+            if (consensus.Status is { Role: RaftRole.Leader, Term: var term } && term != _handedOverTerm) await HandOverAsync();
+            await Task.WhenAny(until, Task.Delay(PollInterval, time));
+        }
     }
 
     /// <summary>
@@ -74,7 +93,7 @@ internal sealed class LeaveSequence(
     /// </summary>
     public async Task AwaitRemovalAsync()
     {
-        if (_isLeader) return;
+        if (_hasRemainedLeader) return;
         long start = time.GetTimestamp();
         while (Configuration.Servers.Any(server => server.Id == id))
         {

@@ -306,18 +306,26 @@ internal sealed class ServerNode : IAgentRole
     /// </summary>
     public async Task LeaveAsync(GossipPools pools)
     {
+        await Raft.Node.DeclineLeadershipAsync();
         await _leave.HandOverAsync();
+        Task leaving = LeavePoolsAsync(pools);
+        await Task.WhenAll(leaving, _leave.HandOverAgainAsync(until: leaving));
+        await _port.DrainAsync(PortDrainTime);
+    }
+
+    private async Task LeavePoolsAsync(GossipPools pools)
+    {
         await pools.LeaveAsync();
         _server.Readiness.IsLeaving = true;
         ServerLog.WaitingToDrain(Logger, GoDuration.Format(Config.Server.LeaveDrainTime));
         await Task.Delay(Config.Server.LeaveDrainTime, Time);
         await _leave.AwaitRemovalAsync();
-        await _port.DrainAsync(PortDrainTime);
     }
 
     /// <summary>Transfers leadership and drains the RPC port, before a stop after which this server remains a member.</summary>
     public async Task DrainAsync()
     {
+        await Raft.Node.DeclineLeadershipAsync();
         await _leave.StepDownAsync(async (other, timeout) => (await Network.Probe.GetStatsAsync(other, timeout)).Error is null);
         // A new leader could not connect to this server, so the RPCs that wait for one must be retried elsewhere.
         if (Consensus.Status.LeaderAddress.Length == 0) _server.Readiness.IsLeaving = true;
@@ -392,6 +400,7 @@ internal sealed class ServerNode : IAgentRole
             coordinates, server.Network.WanMap,
             request => rpc.Others.CallAsync(PreparedQueryMethods.ExecuteRemote, request, request.Datacenter), agent.Loggers);
         new UsageService(server, rpc.Queries, rpc.Others, server.Logger).AddTo(methods);
+        methods.Serve(StatusMethods.IsDatacenterSilent, request => new(RpcResult<bool>.Ok(rpc.Others.WasFoundSilent(request.Datacenter))));
         return (keyrings, coordinates);
     }
 

@@ -164,6 +164,7 @@ public sealed class MethodDeclarationTests
         Session.List Read rate:Read queues
         Session.NodeSessions Read rate:Read queues
         Session.Renew Leader rate:Write
+        Status.IsDatacenterSilent Anywhere rate:Exempt
         Status.Leader Datacenter rate:Exempt
         Status.Peers Datacenter rate:Exempt
         Status.Ping Anywhere rate:Exempt

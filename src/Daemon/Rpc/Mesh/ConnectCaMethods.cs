@@ -47,6 +47,8 @@ internal static class ConnectCaMethods
     {
         Access = new("service:write or node:write") { IsByService = true },
         Redirect = PrimaryRouting.Mesh,
+        // A certificate whose reply is lost only uses up a serial number.
+        IsRepeatableWrite = true,
         Audit = static (log, _, issued) => log.Add("sign", "certificate", AuditObjects.Or(issued?.ServiceUri, issued?.AgentUri)),
     };
 

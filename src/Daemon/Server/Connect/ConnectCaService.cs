@@ -1,3 +1,4 @@
+using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Pki;
 using Consul.Fast.Daemon.Pki.Mesh;
@@ -99,7 +100,8 @@ internal sealed class ConnectCaService(ConnectContext context, BlockingQuery que
             if (csr.ReadIdentity() is not { } id) return RpcResult<IssuedCert>.Fail(NotOfLeaf);
             if (Authorize(id, caller.Authorizer) is { } rejection) return RpcResult<IssuedCert>.Fail(rejection);
             RpcResult<IssuedCert> signed = await SignAsync(csr, id);
-            if (signed.Error is not null) return signed;
+            // The loss of leadership can fail any step, and the next leader can sign the request.
+            if (signed.Error is not null) return queries.Gate.IsLeader ? signed : RpcResult<IssuedCert>.Fail(RaftErrors.NotLeader);
 
             // The requester may have seen a revocation before the leader applied it. Recording the certificate has closed that gap.
             ResolvedToken current = await context.Server.Tokens.ResolveAsync(request.Token);

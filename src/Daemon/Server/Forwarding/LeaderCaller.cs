@@ -37,17 +37,18 @@ internal sealed class LeaderCaller(LeaderRoute route, RpcPool pool, TimeSpan hol
             ulong seen = route.Changes.Version;
             RouteStep step = route.Next(isRead);
             string? error = step.Error;
+            long sentAt = time.GetTimestamp();
             if (step.IsHere)
             {
                 RpcResult<TReply> result = await handler(request);
                 if ((error = result.Error) is null) return result;
-                if (NeedsNextLeader(method, request, error)) error = RpcErrors.NoLeader;
+                if (NeedsNextLeader(method, request, error))
+                    (error, request) = (RpcErrors.NoLeader, held.Resume(request, sentAt, isOrderly: true));
                 else if (!retry.HasId) return result;
                 else if (!retry.Allows(RpcOutcome.Rejected, error)) return retry.Fail<TReply>(error);
             }
             else if (step.Leader is { } leader)
             {
-                long sentAt = time.GetTimestamp();
                 bool mayMove = moves < OverdueWatch.MovesMax && (retry.HasId ? route.RetainsWriteResults : method.IsPromptRead(request));
                 OverdueWatch? watch = mayMove
                     ? OverdueWatch.Start(pool.Timers, this, leader, onStranded: null, TimeSpan.Zero, cancellation) : null;
@@ -63,7 +64,9 @@ internal sealed class LeaderCaller(LeaderRoute route, RpcPool pool, TimeSpan hol
                 }
 
                 if (response.IsSuccess) return response.Value;
-                error = NeedsNextLeader(method, request, response.Error!) ? RpcErrors.NoLeader : response.Error!;
+                error = response.Error!;
+                if (NeedsNextLeader(method, request, error))
+                    (error, request) = (RpcErrors.NoLeader, held.Resume(request, sentAt, isOrderly: true));
                 if (!retry.Allows(response.Outcome, error) && !RetryRule.AllowsInDatacenter(response.Outcome, isRepeatable, error))
                     return retry.Fail<TReply>(error);
                 if (RetryRule.IsInterrupted(response.Outcome, error)) request = held.Resume(request, sentAt, response.IsPlannedStop);
@@ -100,7 +103,7 @@ internal sealed class LeaderCaller(LeaderRoute route, RpcPool pool, TimeSpan hol
     /// ID takes effect with one log entry. Other writes, such as a CA change, may have logged some entries before the rejected one.
     /// </summary>
     private static bool NeedsNextLeader<TRequest, TReply>(ServiceMethod<TRequest, TReply> method, TRequest request, string error) =>
-        RetryRule.IsLeaderRejection(error) && (request is IIdentifiedWrite { WriteId: null } || method.IsPromptRead(request));
+        RetryRule.IsLeaderRejection(error) && (request is IIdentifiedWrite { WriteId: null } || method.IsRepeatable(request));
 
     /// <summary>
     /// Waits before the next attempt, until the route changes. An RPC that failed on its route is also retried after a backoff, because the

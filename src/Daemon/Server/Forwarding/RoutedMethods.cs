@@ -54,7 +54,7 @@ internal sealed class RoutedMethods(
             // With an ID, even the leader's own write is retried if leadership is lost.
             if (isOwn && method.IsWrite && request is IIdentifiedWrite write && leader.Route.RetainsWriteResults)
                 return leader.CallAsync(method, write.WriteId is null ? WriteRetry.AddId<TRequest>(write) : request, handler);
-            if (isOwn && RunsHereNow(request)) return direct(request);
+            if (isOwn && RunsHereNow(request) && !FollowsLeadership(request)) return direct(request);
             if (!isOwn && WriteRetry.LeaveDatacenter(ref request) is { } unknown) return Fail(unknown);
             if (method.IsWrite && leader.Route.CheckForwarding(request, method.WriteRequest, datacenter) is { } dropped)
                 return Fail(dropped);
@@ -75,6 +75,13 @@ internal sealed class RoutedMethods(
             return leader.Route.IsOwn(datacenter)
                 ? leader.CallAsync(method, request, handler) : others.CallAsync(method, request, datacenter);
         }
+
+        /// <summary>
+        /// Selects the RPCs that often outlast this server's leadership, and then continue on the next leader. Other agents resend their
+        /// consistent blocking queries themselves.
+        /// </summary>
+        private bool FollowsLeadership(TRequest request) =>
+            method.IsRepeatableWrite || (limiter is not null && method.AsRead(request) is { RequireConsistent: true, MinQueryIndex: > 0 });
 
         private bool RunsHereNow(TRequest request) => method.Route switch
         {
