@@ -30,6 +30,8 @@ internal sealed class DnsServer : IAsyncDisposable
         _logger = logger;
     }
 
+    public Responder Responder => _responder;
+
     /// <summary>Also serves the queries that arrive over gRPC.</summary>
     public void AddTo(GrpcRouter router) => new DnsGrpcService(_late).AddTo(router);
 

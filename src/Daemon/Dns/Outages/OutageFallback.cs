@@ -17,12 +17,15 @@ namespace Consul.Fast.Daemon.Dns.Outages;
 
 /// <summary>
 /// Implements <c>dns_config.stale_if_error</c> on a client agent (RFC 8767): retains the last positive result of each read and token, and
-/// returns it while no server can serve reads. Thread safe.
+/// returns it while no server can serve reads. A read without a last result then fails promptly, so that a resolver can continue with the
+/// next name of its search list. Thread safe.
 /// </summary>
 internal sealed class OutageFallback(AgentConfig config, RpcServices services, LocalState local, TimerWheel timers, IMetrics metrics)
 {
     /// <summary>The memory of a last result's key and table entry.</summary>
     private const int EntryBytes = 1024;
+
+    private const string NoLastResult = "no server responds, and the name has no last result";
 
     private readonly bool _deniesWhenDown = config.Acl is { Enabled: true, DownPolicy: "deny" };
     private readonly OutageProbe _probe = new(services, config.Node.Datacenter, local.NodeName, timers.Time);
@@ -72,21 +75,23 @@ internal sealed class OutageFallback(AgentConfig config, RpcServices services, L
         where TRequest : QueryRequest
     {
         CacheKey key = GetKey(method.Name, request) with { Peer = request.PeerName };
-        object? last = Find(key, lookup.Settings.Config);
-        if (last is null) return await RefreshAsync(reader, method, request, lookup, key);
+        Task<RpcResult<T>>? reading = null;
         if (!_probe.PollSilence())
         {
             // The read outlives a lookup that falls back, so that even a late reply replaces the last result.
-            (RpcResult<T> prompt, Task<RpcResult<T>>? reading) =
+            (RpcResult<T> prompt, reading) =
                 await RefreshAsync(reader, method, request, lookup, key).WaitAtMostAsync(OutageProbe.OverdueAfter, timers);
             if (reading is null && prompt.Error is null) return prompt;
             reading ??= Task.FromResult(prompt);
-            last = await DetectOutageAsync(reading, request.Token) ? Find(key, lookup.Settings.Config) : null;
-            if (last is null) return await reading;
+            // An error needs no confirmation unless a last result would replace it.
+            bool isFinal = reading.IsCompleted && Find(key, lookup.Settings.Config) is null;
+            if (isFinal || !await DetectOutageAsync(reading, request.Token)) return await reading;
         }
 
+        if (Find(key, lookup.Settings.Config) is not { } last)
+            return reading is { IsCompleted: true } ? await reading : RpcResult<T>.Fail(NoLastResult);
         (lookup.UsesLastResult, lookup.IsStorable) = (true, false);
-        return RpcResult<T>.Ok((T)_overlay.Apply(last, request.Datacenter));
+        return RpcResult<T>.Ok((T)_overlay.Apply(last, request));
     }
 
     /// <summary>Waits until a read has a server's reply, or the servers turn out to be unavailable. Returns true for the latter.</summary>

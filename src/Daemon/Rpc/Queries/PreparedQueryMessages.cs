@@ -89,9 +89,16 @@ public sealed record PreparedQueryExecuteResponse
     [Field(OmitEmptyInMsgPack = true)]
     public IReadOnlyList<int>? TieGroupEnds { get; init; }
 
+    /// <summary>
+    /// The <see cref="QuerySelection"/>, with which an agent judges its own instances during an outage. Set only with
+    /// <see cref="TieGroupEnds"/>, and only if the requesting agent has an instance in <see cref="Nodes"/>.
+    /// </summary>
+    [Field(OmitEmptyInMsgPack = true)]
+    public ServiceQuery? Selection { get; init; }
+
     /// <summary>Returns whether another reply has the same fields, and the same row objects in the same order.</summary>
     public bool HasSameRows(PreparedQueryExecuteResponse other) => ReferenceEquals(this, other)
-        || (this with { Nodes = other.Nodes, TieGroupEnds = other.TieGroupEnds } == other
+        || (this with { Nodes = other.Nodes, TieGroupEnds = other.TieGroupEnds, Selection = other.Selection } == other
             && (ReferenceEquals(Nodes, other.Nodes)
                 || (Nodes ?? []).SequenceEqual<CheckServiceNode>(other.Nodes ?? [], ReferenceEqualityComparer.Instance))
             && (TieGroupEnds ?? []).SequenceEqual(other.TieGroupEnds ?? []));

@@ -34,6 +34,7 @@ public sealed class OutageFallbackTests : IMethodBinder, IDisposable
     private CheckServiceNode[] _rows = [Instance(1), Instance(2)];
     private Task _readDelay = Task.CompletedTask;
     private Task _probeDelay = Task.CompletedTask;
+    private ServiceQuery? _selection;
     private string? _readError;
     private string? _probeError;
     private string _token = "first";
@@ -150,6 +151,43 @@ public sealed class OutageFallbackTests : IMethodBinder, IDisposable
         Assert.Equal(remaining, await QueryAsync(name));
     }
 
+    [Theory]
+    [InlineData("primary.web.service.consul", false, "2")]
+    [InlineData("primary.web.service.consul", true, "1 2")]
+    [InlineData(Web, false, "1 2")]
+    [InlineData(Query, false, "2")]
+    public async Task Local_instance_follows_its_tags(string name, bool overridesTags, string remaining)
+    {
+        NodeService primary = Instance(1).Service with { Tags = ["Primary"], EnableTagOverride = overridesTags };
+        (_rows, _selection) = ([Instance(1) with { Service = primary }, Instance(2)], new ServiceQuery { Tags = ["primary"] });
+        _local.AddService(primary, "");
+        await LoseServersAfterAsync(name);
+        Assert.Equal("1 2", await QueryAsync(name));
+        _local.AddService(primary with { Tags = ["standby"] }, "");
+        Assert.Equal(remaining, await QueryAsync(name));
+    }
+
+    [Theory]
+    [InlineData(true, "", CheckStatus.Warning, "2")]
+    [InlineData(false, "", CheckStatus.Warning, "1 2")]
+    [InlineData(true, "c", CheckStatus.Critical, "1 2")]
+    public async Task Local_instance_follows_the_health_rules_of_its_query(bool onlyPassing, string ignored, string status, string remaining)
+    {
+        _selection = new ServiceQuery { OnlyPassing = onlyPassing, IgnoreCheckIds = [ignored] };
+        await LoseServersAfterAsync(Query);
+        _local.UpdateCheck("c", status, "");
+        Assert.Equal(remaining, await QueryAsync(Query));
+    }
+
+    [Fact]
+    public async Task Name_without_a_last_result_fails_once_the_servers_are_silent()
+    {
+        _readDelay = _probeDelay = new TaskCompletionSource().Task;
+        Task<string> first = QueryAsync("web.node.consul");
+        await AdvanceUntilAsync(() => first.IsCompleted);
+        Assert.Equal((Failed, Failed, 1), (await first, await QueryAsync(Web), _reads));
+    }
+
     [Fact]
     public async Task Name_without_a_remaining_instance_is_not_denied()
     {
@@ -203,8 +241,14 @@ public sealed class OutageFallbackTests : IMethodBinder, IDisposable
         {
             NodeSpecificRequest => new NodeServiceList(Instance(2).Node, null),
             DcSpecificRequest => new[] { Instance(2).Node },
-            PreparedQueryExecuteRequest query =>
-                new PreparedQueryExecuteResponse { Service = "web", Datacenter = query.Datacenter, Nodes = _rows, TieGroupEnds = [1, 2] },
+            PreparedQueryExecuteRequest query => new PreparedQueryExecuteResponse
+            {
+                Service = "web",
+                Datacenter = query.Datacenter,
+                Nodes = _rows,
+                TieGroupEnds = [1, 2],
+                Selection = _selection,
+            },
             _ => typeof(TReply) == typeof(string) ? "240.0.0.1" : _rows,
         };
         return RpcResult<TReply>.Ok((TReply)reply, new QueryMeta(5, lastContact: TimeSpan.FromSeconds(2), knownLeader: true));

@@ -120,10 +120,21 @@ internal sealed class PreparedQueryService(
             InstanceRanking.Create(Shown(instances, query, caller, out bool isFiltered), source, server.Datacenter, state);
         // A limit selects from the shuffled instances, so only a complete list can be left to the caller.
         PreparedQueryExecuteResponse found = request.CallerShuffles && nearest.Count > 0 && !Exceeds(nearest, request.Limit)
-            ? Response(server.Datacenter, query, nearest) with { TieGroupEnds = ends }
+            ? Response(server.Datacenter, query, nearest) with { TieGroupEnds = ends, Selection = Select(query, nearest, request.Agent) }
             : Response(server.Datacenter, query, Limit(TieGroups.Shuffle(nearest, ends), request.Limit));
         var local = RpcResult<PreparedQueryExecuteResponse>.Ok(found, here.Meta with { FilteredByAcls = isFiltered });
         return found.Nodes!.Count == 0 ? await failover.RunAsync(query, request, local, ExecuteHere) : local;
+    }
+
+    /// <summary>Returns the query's conditions if the requesting agent has one of the instances, otherwise null.</summary>
+    private static ServiceQuery? Select(PreparedQuery query, IReadOnlyList<CheckServiceNode> instances, QuerySource agent)
+    {
+        for (int i = 0; i < instances.Count; i++)
+        {
+            if (instances[i].Node.Name.Equals(agent.Node, StringComparison.OrdinalIgnoreCase)) return QuerySelection.Extract(query.Service);
+        }
+
+        return null;
     }
 
     private async ValueTask<RpcResult<PreparedQueryExecuteResponse>> ExecuteRemoteAsync(PreparedQueryExecuteRemoteRequest request)
