@@ -1,5 +1,6 @@
 using System.Net;
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Dns;
 using Consul.Fast.Daemon.Host;
 using Consul.Fast.Daemon.Server;
 using Consul.Fast.Daemon.Telemetry.Logging;
@@ -37,6 +38,8 @@ internal sealed class AgentInstance : IAsyncDisposable
     public MemoryHost Host { get; }
 
     public IEnumerable<string> RoutePatterns => _process.Routes.Routes.Select(static route => route.Pattern);
+
+    public Responder Dns => _process.Dns;
 
     public ServerNode? Server => _process.Server;
 

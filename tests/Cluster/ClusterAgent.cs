@@ -3,6 +3,8 @@ using System.Text;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Daemon.Config.Sources;
+using Consul.Fast.Daemon.Dns;
+using Consul.Fast.Daemon.Dns.Wire;
 using Consul.Fast.Daemon.Host;
 using Consul.Fast.Daemon.Server;
 using Consul.Fast.Daemon.Telemetry.Logging;
@@ -132,6 +134,15 @@ internal sealed class ClusterAgent : IAsyncDisposable
     public async ValueTask<Stream> ConnectAsync(int port, CancellationToken cancellation) => _instance is { } instance
         ? (await instance.Host.ConnectAsync(new IPEndPoint(Address, port), source: null, cancellation)).OpenStream()
         : throw new IOException($"{Name} is not running");
+
+    /// <summary>Passes a query to the agent's DNS responder, because the DNS listeners need the real network.</summary>
+    public async Task<DnsMessage> QueryDnsAsync(string name, string type, string token)
+    {
+        (Responder responder, ReplyWriter writer) = (_instance!.Dns, new ReplyWriter(1));
+        byte[] query = DnsMessage.Query(name, type), response = new byte[4096];
+        int length = responder.TryRespond(default(DnsRequest) with { Token = token }, query, writer, response, out PendingQuery? later);
+        return DnsMessage.Parse(later is null ? response[..length] : (await responder.FinishAsync(later, query, writer)).ToArray());
+    }
 
     public override string ToString() => Name;
 

@@ -78,6 +78,41 @@ public sealed class RejoinTests
     });
 
     [Fact]
+    public Task Leader_keeps_the_nodes_that_started_before_their_network() => VirtualCluster.RunAsync(seed: 0, async cluster =>
+    {
+        ClusterAgent[] servers = await cluster.StartServersAsync(3, "-hcl=performance { raft_multiplier = 1 }");
+        ClusterAgent client = await cluster.StartClientAsync(servers);
+        await cluster.UntilHealthAsync(client, client, "passing");
+        string session = $"{(await client.Api.Put("/v1/session/create", "{}")).Expect(200).Json.GetProperty("ID")}";
+        await RestartWithoutNetworkAsync(cluster, [.. servers, client], "-retry-interval=50s");
+        // Raft elects a leader before the agents retry.
+        await cluster.Delay(TimeSpan.FromSeconds(35));
+        cluster.Network.Heal();
+        foreach (ClusterAgent agent in servers.Append(client)) await cluster.PutAsync(agent, "key", "value");
+        await cluster.Delay(TimeSpan.FromMinutes(2));
+        Assert.Equal(1, (await client.Api.Get($"/v1/session/info/{session}")).Json.GetArrayLength());
+        Assert.All(servers, static server => Assert.DoesNotContain("deregistering member", server.Log, StringComparison.Ordinal));
+        Assert.All(servers, static server => Assert.DoesNotContain("removing server", server.Log, StringComparison.OrdinalIgnoreCase));
+    });
+
+    [Fact]
+    public Task Client_without_a_join_list_stays_out_of_another_cluster_at_a_former_address() => VirtualCluster.RunAsync(seed: 0, async cluster =>
+    {
+        ClusterAgent server = await StartAsync(cluster, "s1", "-server", "-bootstrap");
+        await cluster.PutAsync(server, "key", "value");
+        ClusterAgent client = await StartAsync(cluster, "c1", $"-retry-join={server.Address}");
+        await UntilReadAsync(cluster, client, "value");
+        await server.KillAsync();
+        await RestartWithoutNetworkAsync(cluster, [client], "-retry-interval=1s");
+        Directory.Delete(server.DataDirectory, recursive: true);
+        await server.StartAsync();
+        await cluster.Delay(TimeSpan.FromSeconds(15));
+        cluster.Network.Heal();
+        await cluster.UntilLoggedAsync(client, "belongs to another cluster", times: 2);
+        Assert.Equal(1, (await server.Api.Get("/v1/agent/members")).Json.GetArrayLength());
+    });
+
+    [Fact]
     public Task Emptied_server_in_bootstrap_mode_joins_the_running_cluster() => VirtualCluster.RunAsync(seed: 0, async cluster =>
     {
         string backup = Path.Combine(cluster.Directory, "state.snap");
@@ -121,6 +156,20 @@ public sealed class RejoinTests
         await cluster.AgreeOnLeaderAsync(3);
         await UntilReadAsync(cluster, first, "value");
     });
+
+    /// <summary>Kills agents, and starts them without <c>retry_join</c>, each cut off from all others.</summary>
+    private static async Task RestartWithoutNetworkAsync(VirtualCluster cluster, ClusterAgent[] agents, string interval)
+    {
+        await cluster.Delay(TimeSpan.FromSeconds(3));
+        await Task.WhenAll(agents.Select(static agent => agent.KillAsync()));
+        foreach (ClusterAgent agent in agents)
+        {
+            cluster.Network.Partition(agent);
+            agent.Flags.RemoveAll(static flag => flag.StartsWith("-retry-", StringComparison.Ordinal));
+            agent.Flags.Add(interval);
+            await agent.StartAsync();
+        }
+    }
 
     private static Task UntilReadAsync(VirtualCluster cluster, ClusterAgent agent, string value) =>
         cluster.UntilAsync(async () => (await agent.Api.Get("/v1/kv/key?raw&dc=dc1")).Text == value, $"{agent} to read {value}");

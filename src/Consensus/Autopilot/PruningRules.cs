@@ -3,6 +3,14 @@ namespace Consul.Fast.Consensus.Autopilot;
 /// <summary>Decides which dead servers are removed, in which order, and which are retained for safety.</summary>
 public static class PruningRules
 {
+    /// <summary>Returns whether the servers with these IDs include a quorum of the voters.</summary>
+    public static bool KnowsQuorum(ClusterConfiguration configuration, IEnumerable<string> known)
+    {
+        ArgumentNullException.ThrowIfNull(configuration);
+        string[] voters = [.. from server in configuration.Servers where server.Suffrage == Suffrage.Voter select server.Id];
+        return voters.Intersect(known).Count() >= HealthRules.Quorum(voters.Length);
+    }
+
     /// <summary>
     /// Plans the removals. A configured server is stale if it is not in the gossip pool, and failed if the pool reports it as failed or
     /// left. Non-voters are removed first. Fewer than half of the voters are removed at a time, and the voter count never drops below the

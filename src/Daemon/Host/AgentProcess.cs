@@ -134,6 +134,8 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
 
     public HttpApplication Api => _http.Application;
 
+    public Responder Dns => _dns.Responder;
+
     public MeshWatcher Mesh => _xds.Mesh;
 
     public IMembership Lan => _pools.Lan;
@@ -308,8 +310,8 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         _timers, _context.Time, _context.Metrics, _context.Logging, _audit);
 
     private ClusterJoin CreateClusterJoin() => ClusterJoin.Create(
-        _pools, _config, () => _role is ServerNode { Consensus.Status.LeaderAddress.Length: > 0 }, _discovery, _context.Time,
-        _context.Logging, () => _ended.TrySetResult(Cli.ExitCode.Error));
+        _pools, _config, () => Server?.Consensus, _discovery, _context.Time, _context.Logging,
+        () => _ended.TrySetResult(Cli.ExitCode.Error));
 
     private GrpcPorts CreateGrpcPorts(ITokenResolver callers)
     {

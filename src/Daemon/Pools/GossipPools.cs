@@ -81,6 +81,9 @@ internal sealed class GossipPools : IAsyncDisposable
 
     public DeferredLeave DeferredLeave { get; }
 
+    /// <summary>Inspects the LAN pool of the previous run. Null before the start, and without a Serf snapshot.</summary>
+    public FormerPool? FormerLan { get; private set; }
+
     public PoolEvents LanEvents { get; }
 
     /// <summary>Raises no events if there is no WAN pool.</summary>
@@ -303,8 +306,8 @@ internal sealed class GossipPools : IAsyncDisposable
     {
         try
         {
-            FormerPool? former = File.Exists(options.SnapshotPath) ? new(options with { Keyring = _lanKeys?.Keys }, _lanLogger) : null;
-            await DeferredLeave.CompleteAsync(former, LocalMember.Create(_config), LastServers, Discovery);
+            FormerLan = File.Exists(options.SnapshotPath) ? new(options with { Keyring = _lanKeys?.Keys }, _lanLogger) : null;
+            await DeferredLeave.CompleteAsync(FormerLan, LocalMember.Create(_config), LastServers, Discovery);
         }
         catch (Exception ex) when (ex is IOException or ArgumentException or UnauthorizedAccessException)
         {

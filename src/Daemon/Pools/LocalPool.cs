@@ -33,6 +33,9 @@ internal sealed class LocalPool(Member self, Keyring? keyring, ForeignServerFilt
     /// <inheritdoc cref="GossipNode.Rejoining"/>
     public Task Rejoining => Node.Rejoining;
 
+    /// <inheritdoc cref="GossipNode.FormerMembers"/>
+    public IReadOnlyList<KeyValuePair<string, IPEndPoint>> FormerMembers => _node?.FormerMembers ?? [];
+
     private GossipNode Node => _node ?? throw new InvalidOperationException("The gossip pool has not been started.");
 
     /// <summary>Starts the node. Returns the local member, with the ports that the OS assigned.</summary>

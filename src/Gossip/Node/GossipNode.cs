@@ -48,6 +48,9 @@ public sealed class GossipNode : IGossipPool, IAsyncDisposable
     /// <summary>Completes when the attempt to rejoin the members in the snapshot has ended, with any result.</summary>
     public Task Rejoining { get; private set; } = Task.CompletedTask;
 
+    /// <summary>The other members in the snapshot at the start, by name; none after a leave.</summary>
+    public IReadOnlyList<KeyValuePair<string, IPEndPoint>> FormerMembers { get; private init; } = [];
+
     public Member Local => Members.Find(_options.Name)!;
 
     public MemberList Members => _loop.Members;
@@ -78,9 +81,12 @@ public sealed class GossipNode : IGossipPool, IAsyncDisposable
                 (ushort)acceptor.LocalEndPoint.Port, (ulong)Random.Shared.NextInt64(), snapshot?.Clocks ?? default);
             loop = new NodeLoop(options, settings, endpoint, snapshot, logger);
             Log.Started(logger, options.Name, acceptor.LocalEndPoint, advertised);
-            var node = new GossipNode(options, loop, acceptor, advertised, logger);
+            var node = new GossipNode(options, loop, acceptor, advertised, logger)
+            {
+                FormerMembers = [.. (snapshot?.Previous ?? []).Where(member => member.Key != options.Name)],
+            };
             await loop.StartAsync();
-            if (snapshot is { Previous.Count: > 0 }) node.Rejoining = node.RejoinAsync(snapshot.Previous);
+            node.Rejoining = node.RejoinAsync();
             return node;
         }
         catch
@@ -274,9 +280,9 @@ public sealed class GossipNode : IGossipPool, IAsyncDisposable
         return advertised.Port == 0 ? new IPEndPoint(advertised.Address, bound.Port) : advertised;
     }
 
-    private async Task RejoinAsync(IReadOnlyList<KeyValuePair<string, IPEndPoint>> previous)
+    private async Task RejoinAsync()
     {
-        KeyValuePair<string, IPEndPoint>[] order = [.. previous.Where(node => node.Key != _options.Name)];
+        KeyValuePair<string, IPEndPoint>[] order = [.. FormerMembers];
         Random.Shared.Shuffle(order);
         try
         {

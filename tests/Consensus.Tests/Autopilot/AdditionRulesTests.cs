@@ -67,5 +67,24 @@ public sealed class AdditionRulesTests
         Assert.Equal(["c"], plan.Removals);
     }
 
+    /// <param name="moves">The old address that each of a, b and c has taken over; <c>x</c> is free, and <c>-</c> is a dead server.</param>
+    [Theory]
+    [InlineData("bcx", "c b")]
+    [InlineData("bxc", "b")]
+    [InlineData("bc-", "b")]
+    [InlineData("xab", "")]
+    [InlineData("bac", "")]
+    [InlineData("bca", "")]
+    [InlineData("bcb", "")]
+    [InlineData("bbc", "")]
+    public void Live_holders_of_an_address_move_first(string moves, string expected)
+    {
+        IReadOnlyList<RaftServer> earlier = AdditionRules.FindEarlierMoves(Cluster.Configuration("a! b+ c+"), "a", Find("a")!, Find);
+        Assert.Equal(expected, string.Join(' ', earlier.Select(static server => server.Id)));
+        Assert.All(earlier, server => Assert.Equal(Find(server.Id), server.Address));
+
+        string? Find(string id) => moves[id[0] - 'a'] is var old and not '-' ? Cluster.Address($"{old}") : null;
+    }
+
     private static ConfigurationChange Change(ConfigurationChangeKind kind, string id, string address) => new(kind, id, address);
 }

@@ -251,6 +251,8 @@ public sealed class LeaderLoopTests : AsyncDisposableTest
 
         public List<string> Calls => [.. _calls];
 
+        public bool IsPoolSplit => false;
+
         public Func<string, string?> OnAdd { get; set; } = static _ => null;
 
         public ValueTask<string?> AddAsync(Member member, ServerTags server)

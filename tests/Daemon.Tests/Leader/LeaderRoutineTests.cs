@@ -45,6 +45,19 @@ public sealed class LeaderRoutineTests : IDisposable
         Assert.Equal(proposals, _raft.Proposals);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Failed_server_that_still_responds_causes_a_state_exchange_to_find_its_leave_intent(bool responds)
+    {
+        await Reconciler(Server("n1", MemberStatus.Alive), Server("n2", MemberStatus.Alive)).ReconcileAsync();
+        Member failed = Server("n2", MemberStatus.Failed);
+        var pool = new Pool([Server("n1", MemberStatus.Alive), failed]) { Responds = responds };
+        await new MemberReconciler(pool, _store, _commands, "dc1", NullLogger.Instance).ReconcileAsync([new ChangedMember(failed, IsReap: false)]);
+        Assert.Equal(CheckStatus.Critical, _store.Current.NodeCheck("n2", "serfHealth")!.Status);
+        Assert.Equal(responds, pool.WasRefreshed);
+    }
+
     [Fact]
     public async Task Concurrent_node_registration_by_the_agent_is_preserved()
     {
@@ -302,5 +315,13 @@ public sealed class LeaderRoutineTests : IDisposable
         public Member Local => members[0];
 
         public MemberList Members => [.. members];
+
+        public bool Responds { get; init; }
+
+        public bool WasRefreshed { get; private set; }
+
+        public Task<bool> PingAsync(Member member) => Task.FromResult(Responds);
+
+        public Task RefreshAsync() => Task.FromResult(WasRefreshed = true);
     }
 }

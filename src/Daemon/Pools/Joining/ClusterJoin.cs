@@ -1,3 +1,4 @@
+using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Telemetry;
@@ -50,25 +51,32 @@ internal sealed class ClusterJoin(
     /// <summary>Null if the configured LAN addresses may lead to any cluster.</summary>
     private DeferredLeave? DeferredLeave { get; init; }
 
+    /// <summary>Null if the members of the previous run are tried only once.</summary>
+    private FormerMemberJoin? FormerMembers { get; init; }
+
     /// <summary>Returns whether the agent has LAN addresses to try at startup. Call before the LAN pool starts.</summary>
     public static bool JoinsAtStart(AgentConfig config) =>
         config.Join.RetryLan.Count + config.Join.StartLan.Count > 0 || File.Exists(PoolOptions.LanSnapshotPath(config));
 
-    /// <param name="hasLeader">Returns whether this server knows a leader. Not called on a client.</param>
+    /// <param name="getRaft">Returns this server's Raft node, or null on a client.</param>
     public static ClusterJoin Create(
-        GossipPools pools, AgentConfig config, Func<bool> hasLeader, IServerDiscovery discovery, TimeProvider time, ILoggerFactory loggers,
-        Action exhausted)
+        GossipPools pools, AgentConfig config, Func<IConsensus?> getRaft, IServerDiscovery discovery, TimeProvider time,
+        ILoggerFactory loggers, Action exhausted)
     {
         ILogger logger = loggers.CreateLogger("agent");
         string parent = config.Server.Enabled ? "agent.server.memberlist" : "agent.client.memberlist";
         PoolJoiner? wan = pools.Wan is null ? null : Joiner("WAN", pools.Wan, loggers.CreateLogger($"{parent}.wan"));
         var systemd = new SystemdNotifier(Environment.GetEnvironmentVariable(SystemdNotifier.Variable) ?? "");
+        var goal = new JoinGoal(config, pools.Lan, pools.Wan, () => getRaft() is { Status.LeaderAddress.Length: > 0 })
+        {
+            ListPeers = () => getRaft()?.Configuration.Configuration.Servers.Select(static server => server.Id) ?? [],
+        };
         var join = new ClusterJoin(
-            config, Joiner("LAN", pools.Lan, loggers.CreateLogger($"{parent}.lan")), wan,
-            new JoinGoal(config, pools.Lan, pools.Wan, hasLeader), discovery, systemd, time, logger, exhausted)
+            config, Joiner("LAN", pools.Lan, loggers.CreateLogger($"{parent}.lan")), wan, goal, discovery, systemd, time, logger, exhausted)
         {
             LastServers = pools.LastServers,
             DeferredLeave = pools.DeferredLeave,
+            FormerMembers = config.Join.RetryLan.Count == 0 ? new FormerMemberJoin(pools, time, logger) : null,
         };
         pools.LanEvents.MemberChanged += change =>
         {
@@ -92,7 +100,9 @@ internal sealed class ClusterJoin(
             Fallback = stop => LastServers?.JoinAsync(lan.RejoinAsync, stop) ?? Task.FromResult(0),
         };
         var retryWan = new RetryJoin(new("WAN", join.RetryWan, join.RetryIntervalWan, join.RetryMaxWan), discovery, time, logger);
-        Task ofLan = RetryAsync(retryLan, Guard(JoinLanAsync), Guard(lan.RejoinAsync), goal.CheckLan);
+        Task ofLan = FormerMembers is { } former
+            ? SuperviseAsync(stop => former.RunAsync(lan.RejoinAsync, goal.CheckFormerMembers, join.RetryIntervalLan, stop))
+            : RetryAsync(retryLan, Guard(JoinLanAsync), Guard(lan.RejoinAsync), goal.CheckLan);
         JoinAttempt? rejoinWan = wan is null ? null : wan.RejoinAsync;
         Task ofWan = config.Server.Enabled ? RetryAsync(retryWan, JoinWanAsync, rejoinWan, goal.CheckWan) : Task.CompletedTask;
         // A failed start join ends the agent, so only its success may report readiness.

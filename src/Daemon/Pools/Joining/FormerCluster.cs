@@ -18,7 +18,7 @@ internal sealed class FormerCluster(
     IServerDiscovery? discovery, TimeProvider time)
 {
     /// <summary>Entries are probed concurrently, so a longer list is sampled.</summary>
-    private const int EntriesMax = 8;
+    public const int EntriesMax = 8;
 
     /// <summary>Returns whether a pool has live servers, and none of them belongs to this cluster.</summary>
     public bool IsOther(PoolListing listing) => listing.Members.Any(IsLiveServer) && !listing.Members.Any(IsOwnServer);

@@ -11,6 +11,20 @@ namespace Consul.Fast.Daemon.Pools;
 /// <param name="hasLeader">Returns whether this server knows a leader. Not called on a client.</param>
 internal sealed class JoinGoal(AgentConfig config, IMembership lan, IMembership? wan, Func<bool> hasLeader)
 {
+    /// <summary>Returns the IDs in this server's Raft configuration. Not called on a client.</summary>
+    public Func<IEnumerable<string>> ListPeers { get; init; } = static () => [];
+
+    /// <summary>
+    /// Returns why an agent without <c>retry_join</c> must look for the members of its previous run, or null. Raft needs no gossip, so a
+    /// leader does not prove that the servers have met. A single server waits for its clients to come.
+    /// </summary>
+    public string? CheckFormerMembers()
+    {
+        if (!config.Server.Enabled || !hasLeader()) return CheckLan();
+        IEnumerable<string> known = lan.Members.Servers.Select(static server => server.Tag("id"));
+        return ListPeers().Except(known).Any() ? "a Raft peer is not a member" : null;
+    }
+
     /// <summary>Returns why the LAN pool must be joined again, or null if the agent has found its cluster.</summary>
     public string? CheckLan()
     {

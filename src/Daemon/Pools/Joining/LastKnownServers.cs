@@ -12,7 +12,7 @@ namespace Consul.Fast.Daemon.Pools;
 
 /// <summary>
 /// Persists the servers of this agent's cluster, which it joins if those in <c>retry_join</c> have all been replaced. The Serf snapshot
-/// cannot serve for that, because a graceful leave empties it. Thread safe.
+/// cannot serve for that, because a graceful leave empties it. <see cref="FormerMemberJoin"/> tries them first. Thread safe.
 /// </summary>
 /// <remarks>
 /// The file's lines are a hash of <c>retry_join</c>, the cluster ID, and the servers' gossip addresses. It is ignored after a change of
@@ -24,14 +24,15 @@ internal sealed class LastKnownServers
     private readonly ForeignServerFilter _border;
     private readonly LineFile _file;
     private readonly string _joinHash;
+    private readonly bool _hasJoinList;
     private volatile string[] _lines;
 
     public LastKnownServers(AgentConfig config, IMembership lan, ForeignServerFilter border, ILogger logger)
     {
-        (_lan, _border) = (lan, border);
+        (_lan, _border, _hasJoinList) = (lan, border, config.Join.RetryLan.Count > 0);
         _joinHash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', config.Join.RetryLan))));
         _file = new LineFile(
-            config.Join.RetryLan.Count > 0 ? PoolOptions.FilePath(config, "last-servers") : null,
+            PoolOptions.FilePath(config, "last-servers"),
             (file, ex) => PoolLog.LastServersNotSaved(logger, file, GoErrors.Reason(ex, file)));
         _lines = _file.Read();
     }
@@ -40,10 +41,13 @@ internal sealed class LastKnownServers
     public Task Flushed => _file.Flushed;
 
     /// <summary>Whether <c>retry_join</c> has changed since the servers were persisted.</summary>
-    public bool HasNewJoinList => _lines is [string hash, ..] && hash != _joinHash;
+    public bool HasNewJoinList => _hasJoinList && _lines is [string hash, ..] && hash != _joinHash;
 
     /// <summary>The ID of the persisted servers' cluster; empty if there are none.</summary>
     public string Cluster => _lines is [_, string cluster, ..] ? cluster : "";
+
+    /// <summary>The gossip addresses of the persisted servers.</summary>
+    public IReadOnlyList<string> Addresses => _lines is [_, _, .. string[] addresses] ? addresses : [];
 
     private IEnumerable<Member> OtherServers => _lan.Members.Servers.Where(server => server.Name != _lan.Local.Name);
 

@@ -30,6 +30,10 @@ internal sealed class RetryJoin(RetryJoinOptions options, IServerDiscovery disco
     /// <summary>Completes when <see cref="RunAsync"/> has tried every address once, with any result.</summary>
     public Task FirstAttempt => options.Addresses.Count == 0 ? Task.CompletedTask : _firstAttempt.Task;
 
+    /// <summary>Returns the delay before the next check of a running agent. Agents that start together do not retry together.</summary>
+    public static TimeSpan GetCheckDelay(TimeSpan interval) =>
+        (interval > s_minCheckInterval ? interval : s_minCheckInterval) * (1 + (Jitter * Random.Shared.NextDouble()));
+
     /// <summary>Retries until any address responds or the attempts are exhausted.</summary>
     /// <returns>Null if the pool was joined or there is nothing to join; otherwise the error, which is fatal to the agent.</returns>
     /// <exception cref="OperationCanceledException">The agent is shutting down.</exception>
@@ -69,7 +73,7 @@ internal sealed class RetryJoin(RetryJoinOptions options, IServerDiscovery disco
         string? previous = null;
         while (true)
         {
-            await Task.Delay(delay * (1 + (Jitter * Random.Shared.NextDouble())), time, cancellation).ConfigureAwait(false);
+            await Task.Delay(GetCheckDelay(delay), time, cancellation).ConfigureAwait(false);
             string? reason = check();
             if (reason is not null && reason != previous) logger.JoiningAgain(options.Name, reason);
             if (reason is null && previous is not null) logger.JoinedAgain(options.Name);

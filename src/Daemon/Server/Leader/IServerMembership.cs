@@ -10,6 +10,12 @@ namespace Consul.Fast.Daemon.Server.Leader;
 internal interface IServerMembership
 {
     /// <summary>
+    /// Whether the pool does not even know a quorum of the voters. Raft needs no gossip, so it can elect a leader before the agents have
+    /// found each other again. An agent's absence from the pool then proves nothing.
+    /// </summary>
+    bool IsPoolSplit { get; }
+
+    /// <summary>
     /// Ensures that an alive server of this datacenter is in the Raft configuration with its current address. Does nothing if it already
     /// is. If the pool has two servers in bootstrap mode, only logs the conflict.
     /// </summary>

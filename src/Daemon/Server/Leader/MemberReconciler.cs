@@ -53,7 +53,7 @@ internal sealed class MemberReconciler(
         if (grace is not { IsActive: true } && MayHaveMissedJoin()) await membership.RefreshAsync();
         IEnumerable<ChangedMember> all = membership.Members.Select(static member => new ChangedMember(member, IsReap: false));
         await ReconcileAsync(all, mayBeStale: true, leadership);
-        if (grace is not { IsActive: true }) await DeregisterUnknownAsync(leadership);
+        if (grace is not { IsActive: true } && raft is not { IsPoolSplit: true }) await DeregisterUnknownAsync(leadership);
     }
 
     /// <summary>
@@ -202,6 +202,8 @@ internal sealed class MemberReconciler(
         // Raft can elect a returning server before gossip has corrected its member list.
         if (mayBeStale && await membership.PingAsync(member)) return;
         await RegisterDeadAsync(member.Name, member.Tag("id"), member.Address.ToString());
+        // A server whose leave intent was lost looks failed. It must leave Raft while it still runs, because the quorum may need it.
+        if (member.IsServer && !mayBeStale && await membership.PingAsync(member)) await membership.RefreshAsync();
     }
 
     private ValueTask RegisterDeadAsync(string name, string id, string address)

@@ -31,6 +31,8 @@ internal sealed class ServerMembership(
     /// <summary>Signals that a server was added, which may make it safe to remove dead servers.</summary>
     public ChannelReader<bool> PruneRequests => _pruneRequests.Reader;
 
+    public bool IsPoolSplit => !PruningRules.KnowsQuorum(Configuration, pool.Read().Select(static server => server.Known.Id));
+
     private ClusterConfiguration Configuration => consensus.Configuration.Configuration;
 
     public void Dispose() => _turn.Dispose();
@@ -48,6 +50,12 @@ internal sealed class ServerMembership(
         await _turn.WaitAsync();
         try
         {
+            foreach (RaftServer moved in AdditionRules.FindEarlierMoves(Configuration, server.Id, address, FindAddress))
+            {
+                AdditionPlan move = AdditionRules.Decide(Configuration, moved.Id, moved.Address);
+                if ((move.Error ?? await ReplaceAsync(move.Removals, move.Change!)) is { } unmoved) return unmoved;
+            }
+
             AdditionPlan plan = AdditionRules.Decide(Configuration, server.Id, address);
             if (plan.Error is not null || plan.Change is null) return plan.Error;
             ValueTask<string?> Add() => ReplaceAsync(plan.Removals, plan.Change);
@@ -138,7 +146,7 @@ internal sealed class ServerMembership(
     /// <returns>Null on success, otherwise the error.</returns>
     public async ValueTask<string?> PruneAsync(CancellationToken cancellation)
     {
-        if (await policies.GetAsync() is not { CleanupDeadServers: true } policy) return null;
+        if (await policies.GetAsync() is not { CleanupDeadServers: true } policy || IsPoolSplit) return null;
         List<Task> leaving = [];
         await _turn.WaitAsync(cancellation);
         try
@@ -159,6 +167,10 @@ internal sealed class ServerMembership(
         await Task.WhenAll(leaving).WaitAsync(cancellation);
         return null;
     }
+
+    /// <summary>Returns the address at which a server is alive, or null.</summary>
+    private string? FindAddress(string id) =>
+        pool.Read().FirstOrDefault(server => server.Known.Id == id && server.Status == MemberStatus.Alive)?.Known.Address;
 
     /// <summary>Adds a server after removing the servers that have its address.</summary>
     private async ValueTask<string?> ReplaceAsync(IEnumerable<string> removals, ConfigurationChange change)
