@@ -1,9 +1,10 @@
+using Consul.Fast.Daemon.Config.Schema;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cli.Doctor;
 
-/// <summary>Reports the cluster's state level, and the servers that hold it back or are kept out by it.</summary>
+/// <summary>Reports the cluster's state level, its effect on a failover, and the servers that hold it back or are kept out by it.</summary>
 internal static class StateLevelDiagnosis
 {
     public static void Check(SurveyedServer[] servers, Diagnosis diagnosis, Remedies remedies)
@@ -17,6 +18,7 @@ internal static class StateLevelDiagnosis
                 remedies.FormatForDatacenter("operator raft raise-level", $"{WriteId.Level}"));
         }
 
+        DescribeFailover([.. servers.Where(static each => each.IsVoter && each.RaftMultiplier > 0)], diagnosis, remedies);
         // Only a server with a state level reports the levels of the others.
         SurveyedServer[] known = [.. servers.Where(static each => each.MaxStateLevel is not null)];
         if (known.Length == 0) return;
@@ -42,6 +44,30 @@ internal static class StateLevelDiagnosis
         else if (level > 0)
         {
             diagnosis.AddDetail(Areas.Versions, summary);
+        }
+    }
+
+    /// <summary>Names the settings that <c>init</c> would have chosen, and their price. The defaults are no problem.</summary>
+    private static void DescribeFailover(SurveyedServer[] voters, Diagnosis diagnosis, Remedies remedies)
+    {
+        // Fewer voters cannot fail over.
+        if (voters.Length < 3) return;
+        if (voters.Max(static each => each.StateLevel) < WriteId.Level)
+        {
+            diagnosis.AddNote(
+                Areas.Versions,
+                $"below state level {WriteId.Level}, a write waits up to 16 s for a dead server, and then fails. To have it retried, run `"
+                + remedies.FormatForDatacenter("operator raft raise-level", $"{WriteId.Level}")
+                + "`, or set initial_state_level in a new cluster. No server can return to Consul afterwards");
+        }
+
+        int multiplier = voters.Min(static each => each.RaftMultiplier);
+        if (multiplier >= KeyDefaults.Int("performance.raft_multiplier"))
+        {
+            diagnosis.AddNote(
+                Areas.Versions,
+                $"replacing a dead leader takes {multiplier} to {2 * multiplier} s. With performance.raft_multiplier = 1 it takes "
+                + "1 to 2 s, but a leader that pauses for a second is replaced too");
         }
     }
 }

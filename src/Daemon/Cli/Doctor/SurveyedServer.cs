@@ -39,6 +39,8 @@ internal sealed class SurveyedServer(JsonElement item)
 
     public bool IgnoresIdempotencyKeys { get; } = item.Field("Report").Flag("IgnoresIdempotencyKeys");
 
+    public int RaftMultiplier { get; } = (int)item.Field("Report").Number("RaftMultiplier");
+
     public TimeSpan ClockAhead { get; } = TimeSpan.FromTicks((long)item.Field("ClockAhead").Real() / TimeSpan.NanosecondsPerTick);
 
     public string Version { get; } = item.Field("Report").Text("Version");

@@ -70,6 +70,9 @@ public sealed record ServerReport
     [Field(OmitEmpty = true)]
     public bool IgnoresIdempotencyKeys { get; init; }
 
+    /// <summary>The server's <c>performance.raft_multiplier</c>.</summary>
+    public int RaftMultiplier { get; init; }
+
     /// <summary>The estimated memory of the KV store, including its history.</summary>
     [Field("KVStoreBytes")]
     public long KvStoreBytes { get; init; }

@@ -185,6 +185,7 @@ internal sealed class ServerSurvey(
             BackupError = backupError(),
             StateLevel = levels.Level,
             IgnoresIdempotencyKeys = levels.IgnoresKeys,
+            RaftMultiplier = config.Raft.Multiplier,
             KvStoreBytes = KvStoreSize.Measure(server.Store.Current),
             KvHistoryBytes = KvStoreSize.MeasureHistory(server.Store.Current),
             KvStoreLimitBytes = server.KvQuota.Limit,

@@ -60,6 +60,22 @@ public sealed class DoctorOutageTests
     }
 
     [Theory]
+    [InlineData(3, 0, 5, true, true)]
+    [InlineData(3, 2, 5, false, true)]
+    [InlineData(3, 0, 1, true, false)]
+    [InlineData(1, 0, 5, false, false)]
+    public async Task Settings_for_a_faster_failover_are_named(int voters, int level, int multiplier, bool namesLevel, bool namesMultiplier)
+    {
+        string fields = $"\"StateLevel\":{level},\"RaftMultiplier\":{multiplier},\"Version\"";
+        using StubAgent agent =
+            CreateAgent([.. Enumerable.Range(1, voters).Select(i => Voter($"s{i}").Replace("\"Version\"", fields, StringComparison.Ordinal))]);
+        string report = (await agent.Run("doctor", "-only=versions")).Out;
+        Assert.Equal(namesLevel, report.Contains("operator raft raise-level 2`, or set initial_state_level", StringComparison.Ordinal));
+        Assert.Equal(namesMultiplier, report.Contains("takes 5 to 10 s. With performance.raft_multiplier = 1", StringComparison.Ordinal));
+        Assert.EndsWith("OK        versions", report.TrimEnd(), StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData(79, 100, "NOTE      kv: the KV store has 79 MiB, of which 1 MiB are history. That is 79% of the limit of 100 MiB on s1")]
     [InlineData(80, 100, "WARNING   kv: the KV store has 80 MiB")]
     [InlineData(99, 100, "CRITICAL  kv: the KV store has 99 MiB")]
