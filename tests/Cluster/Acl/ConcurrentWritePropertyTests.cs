@@ -46,6 +46,38 @@ public sealed class ConcurrentWritePropertyTests
     [InlineData(true)]
     public Task The_same_holds_for_a_longer_run(bool isHot) => RunAsync(seed: 2, rounds: 48, isHot);
 
+    [Fact]
+    public Task Deleted_ACL_object_never_returns() => VirtualCluster.RunAsync(Seed, async cluster =>
+    {
+        var random = new Random(Seed);
+        ClusterAgent[] servers = await AclCluster.StartAsync(cluster, 3);
+        foreach (ClusterAgent server in servers) server.DiskDelay = SyncTime;
+        for (int round = 0; round < 12; round++)
+        {
+            ClusterAgent leader = await cluster.AgreeOnLeaderAsync(3);
+            Task<string>[] deletions = [.. ((string[])["token", "policy", "role"]).Select(kind => UpdateAndDeleteAsync(kind, $"{kind}{round}"))];
+            await cluster.Delay(SyncTime * 3 * random.NextDouble());
+            if (round % 4 == 3) await leader.Server.Consensus.TransferLeadershipAsync();
+            foreach (string path in await Task.WhenAll(deletions))
+                Assert.True((await servers[0].Api.Get($"{path}?consistent")).Status is 403 or 404, $"{path} has returned");
+        }
+
+        async Task<string> UpdateAndDeleteAsync(string kind, string name)
+        {
+            string Body(int version) => kind == "token" ? $$"""{"Description":"{{version}}"}""" : $$"""{"Name":"{{name}}","Description":"{{version}}"}""";
+            AgentResponse created = (await servers[0].Api.Put($"/v1/acl/{kind}", Body(0))).Expect(200);
+            string path = $"/v1/acl/{kind}/{created.Json.GetProperty(kind == "token" ? "AccessorID" : "ID")}";
+            await Task.WhenAll(Enumerable.Range(0, 6).Select(async version =>
+            {
+                await cluster.Delay(SyncTime * 2 * Random.Shared.NextDouble());
+                Api api = servers[version % servers.Length].Api;
+                if (version == 0) (await api.Delete(path)).Expect(200);
+                else await api.Put(path, Body(version));
+            }));
+            return path;
+        }
+    });
+
     /// <param name="isHot">Whether the writes come in bursts that differ in few choices, and therefore mostly select the same records.</param>
     private Task RunAsync(int seed, int rounds, bool isHot) => VirtualCluster.RunAsync(seed, async cluster =>
     {

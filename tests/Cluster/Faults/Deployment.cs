@@ -69,6 +69,9 @@ internal sealed class Deployment : IDisposable
     /// <summary>The servers of the partner cluster, whose datacenter is also named <c>dc1</c>. The first peering starts them.</summary>
     public ClusterAgent[] Partners { get; }
 
+    /// <summary>The <c>retry_join</c> of the primary datacenter's agents.</summary>
+    public string JoinFlag => FormatJoinFlag(Voters);
+
     /// <summary>The state level that the operator has chosen.</summary>
     public int Level { get; set; }
 
@@ -103,16 +106,20 @@ internal sealed class Deployment : IDisposable
                 """;
             agent.Flags.Add($"-config-file={WriteFile($"{agent.Name}.hcl", config)}");
             agent.Flags.Add($"-hcl={FormatRole(agent)}");
+            if (agent != Secondary) agent.Flags.Add(FormatJoinFlag(Partners.Contains(agent) ? Partners : Voters));
         }
     }
 
+    private static string FormatAddresses(ClusterAgent[] agents) => string.Join(", ", agents.Select(agent => $"\"{agent.Address}\""));
+
+    private static string FormatJoinFlag(ClusterAgent[] voters) => $"-hcl=retry_join = [{FormatAddresses(voters)}]";
+
     private string FormatRole(ClusterAgent agent)
     {
-        string voters = string.Join(", ", (Partners.Contains(agent) ? Partners : Voters).Select(voter => $"\"{voter.Address}\""));
         if (agent == Secondary)
         {
             return $$"""
-                retry_join_wan     = [{{voters}}]
+                retry_join_wan     = [{{FormatAddresses(Voters)}}]
                 retry_interval_wan = "2s"
                 acl {
                   enable_token_replication = true
@@ -125,8 +132,8 @@ internal sealed class Deployment : IDisposable
                 """;
         }
 
-        string join = $"retry_join = [{voters}]\nretry_interval = \"2s\"\npeering {{ enabled = true }}\n";
-        return !agent.Flags.Contains("-server") ? join : join + $$"""
+        const string Shared = "retry_interval = \"2s\"\npeering { enabled = true }\n";
+        return !agent.Flags.Contains("-server") ? Shared + """dns_config { stale_if_error = "24h" }""" : Shared + $$"""
             acl { tokens { initial_management = "{{ManagementToken}}" } }
             autopilot { min_quorum = 3 }
             connect { enabled = true }

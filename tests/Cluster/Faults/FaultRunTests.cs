@@ -26,6 +26,10 @@ public sealed class FaultRunTests(ITestOutputHelper output)
     [Trait("Suite", "Long")]
     public Task Repeatable_requests_end_in_time_while_a_quorum_is_healthy() => RunSeedsAsync(hasDefaults: true, RunSilencesAsync);
 
+    [Fact]
+    [Trait("Suite", "Long")]
+    public Task Failover_holds_when_single_links_fail_or_servers_stop() => RunSeedsAsync(hasDefaults: true, RunPartialFaultsAsync);
+
     private static int? ReadSetting(string name) =>
         Environment.GetEnvironmentVariable(name) is { Length: > 0 } text ? int.Parse(text, CultureInfo.InvariantCulture) : null;
 
@@ -60,6 +64,16 @@ public sealed class FaultRunTests(ITestOutputHelper output)
         {
             using var round = new Round(deployment, history, number++, [fault], random.Next());
             await round.RunAsync([new RegisterWorkload(round), new ExactlyOnceWorkload(round)]);
+        }
+    }
+
+    private static async Task RunPartialFaultsAsync(Deployment deployment, RunHistory history, Random random, int seed)
+    {
+        int number = 0;
+        foreach (Fault[] faults in FaultSchedule.DrawPartialFaults(random))
+        {
+            using var round = new Round(deployment, history, number++, faults, random.Next());
+            await round.RunAsync(FaultSchedule.CreatePartialFaultWorkloads(round));
         }
     }
 

@@ -71,7 +71,36 @@ internal static class FaultSchedule
     ];
 
     public static Workload[] CreateCalendarWorkloads(Round round) => round.InitialLevel < 3 ? [new ReplicationWorkload(round)]
-        : [new RegisterWorkload(round), new ReplicationWorkload(round), new PeeringWorkload(round), new ValidityWorkload(round)];
+        :
+        [
+            new RegisterWorkload(round), new ReplicationWorkload(round), new PeeringWorkload(round), new ValidityWorkload(round),
+            .. round.Injects<StepClocks>() ? (Workload[])[new RetentionWorkload(round)] : [],
+        ];
+
+    /// <summary>Returns the faults of each round that hits single links or a leader's successor. The first one has no write IDs.</summary>
+    public static List<Fault[]> DrawPartialFaults(Random random)
+    {
+        Fault[][] rounds =
+        [
+            [new CutClientLinks()], [new CutClientLinks(), new RestoreSnapshot()], [new IsolateFollower()], [new IsolateClients()],
+            [new BreakWanLink()], [new SlowUplink()], [new DropLargePackets()], [new RestartLeader()], [new ScaleDown()],
+        ];
+        random.Shuffle(rounds);
+        // The stalls come before any transfer, which would start the cool-down. The agents stay without retry_join after the last round.
+        return [[new CutClientLinks()], [new RaiseLevel()], [new StallEachLeader()], .. rounds, [new StartBeforeNetwork()]];
+    }
+
+    public static Workload[] CreatePartialFaultWorkloads(Round round)
+    {
+        bool hasErrors = round.Injects<CutClientLinks>() || round.Injects<IsolateFollower>();
+        bool hasDns = (hasErrors && !round.DiscardsWrites) || round.Injects<IsolateClients>();
+        return
+        [
+            new ExactlyOnceWorkload(round),
+            .. hasErrors && round.InitialLevel >= 2 ? (Workload[])[new RejectedWriteWorkload(round)] : [],
+            .. hasDns ? (Workload[])[new DnsWorkload(round)] : [],
+        ];
+    }
 
     /// <summary>Returns the fault of each round that bounds the waits. The first one reaches the state level of write IDs.</summary>
     public static List<Fault> DrawSilences(Random random) =>

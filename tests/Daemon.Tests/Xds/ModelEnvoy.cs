@@ -30,6 +30,9 @@ internal sealed partial class ModelEnvoy
     /// <summary>A file that the error names if a rejected response refers to it, or null.</summary>
     public string? NamedFile { get; set; }
 
+    /// <summary>Whether every listener is invalid.</summary>
+    public bool RejectsListeners { get; set; }
+
     public bool IsWarming => _awaited.Count > 0;
 
     public IReadOnlyDictionary<string, XdsResource> this[ResourceType type] => _held[type];
@@ -78,7 +81,8 @@ internal sealed partial class ModelEnvoy
     {
         ResourceType type = response.Type;
         var reply = new DeltaRequest { TypeUrl = type.Url, Nonce = response.Nonce };
-        XdsResource[] valid = [.. response.Resources.Where(resource => !GetText(resource).Contains(RejectedText, StringComparison.Ordinal))];
+        XdsResource[] valid = RejectsListeners && type == ResourceType.Listener ? []
+            : [.. response.Resources.Where(resource => !GetText(resource).Contains(RejectedText, StringComparison.Ordinal))];
         if (valid.Length < response.Resources.Count)
             reply.Error = NamedFile is { } file && response.Resources.Any(each => GetText(each).Contains(file)) ? $"Invalid path: {file}" : Invalid;
         if (valid.Length == response.Resources.Count || type == ResourceType.Cluster || type == ResourceType.Listener)

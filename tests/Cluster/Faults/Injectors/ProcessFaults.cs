@@ -72,7 +72,7 @@ internal sealed class PauseLeader : Fault
     public override async Task InjectAsync(Round round, Random random)
     {
         string key = $"kv/{round.Name}/spared";
-        ClusterAgent follower = random.Pick([.. round.Deployment.Voters.Where(voter => voter != round.Leader)]);
+        ClusterAgent follower = round.PickFollower(random);
         await round.RetryAsync(ApiRequest.Put($"{key}?ttl=3s", "alive"));
         await round.DelayAsync(1);
         await PauseAgent.PauseAsync(round.Leader, async () =>

@@ -27,7 +27,7 @@ internal sealed class SilenceVoter(bool isLeader, bool isPause) : Fault
             ApiRequest.Get(waiting), ApiRequest.Get($"{waiting}&consistent"),
             ApiRequest.Put($"session/renew/{session.Json.GetProperty("ID")}"),
         ];
-        ClusterAgent victim = isLeader ? round.Leader : random.Pick([.. round.Deployment.Voters.Where(voter => voter != round.Leader)]);
+        ClusterAgent victim = isLeader ? round.Leader : round.PickFollower(random);
         round.History.AddStep($"{(isPause ? "pausing" : "cutting off")} {victim.Name}");
         if (isPause)
         {

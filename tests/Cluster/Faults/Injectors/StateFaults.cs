@@ -50,7 +50,7 @@ internal sealed class RecoverQuorum : Fault
 
     public override async Task InjectAsync(Round round, Random random)
     {
-        ClusterAgent survivor = random.Pick([.. round.Deployment.Voters.Where(voter => voter != round.Leader)]);
+        ClusterAgent survivor = round.PickFollower(random);
         ClusterAgent[] lost = [.. round.Deployment.Servers.Where(server => server != survivor)];
         round.History.AddStep($"{survivor.Name} will survive");
         round.Cluster.Network.Partition([survivor]);

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Consul.Fast.Cluster.Tests.Faults.Injectors;
 
 namespace Consul.Fast.Cluster.Tests.Faults.Workloads;
 
@@ -13,7 +14,13 @@ internal sealed class ExactlyOnceWorkload(Round round) : Workload
 
     public override Task StartAsync()
     {
-        round.Repeat(1, CreateOnceAsync);
+        round.Repeat(1, random => CreateOnceAsync(random.Pick(round.Deployment.Agents)));
+        // A write must be the first request on a link that was cut, or the agent has already left that server.
+        if (round.Injects<CutClientLinks>())
+        {
+            foreach (ClusterAgent client in round.Deployment.Clients) round.Repeat(0.3, _ => CreateOnceAsync(client));
+        }
+
         if (round.InitialLevel >= 2) round.Repeat(1, CreateWithRetriesAsync);
         return Task.CompletedTask;
     }
@@ -36,10 +43,10 @@ internal sealed class ExactlyOnceWorkload(Round round) : Workload
         return (name, ApiRequest.CreateSession(name));
     }
 
-    private async Task CreateOnceAsync(Random random)
+    private async Task CreateOnceAsync(ClusterAgent agent)
     {
         (string name, ApiRequest request) = CreateRequest();
-        ApiResponse response = await round.SendAsync(random, request with { Timeout = TimeSpan.FromSeconds(30) });
+        ApiResponse response = await round.Api.SendAsync(agent, request with { Timeout = TimeSpan.FromSeconds(30) });
         if (!response.IsOk) return;
         _acknowledgedIds[name] = ReadId(response);
         ReportProgress();

@@ -33,6 +33,15 @@ internal sealed record Combination(string Protocol, string Resolver, string Call
     /// <summary>Whether the agents have no certificates, because the CA has not signed since they restarted.</summary>
     public bool LacksCertificates { get; init; }
 
+    /// <summary>Whether every proxy rejects all new listeners, for a reason that names no file.</summary>
+    public bool RejectsListeners { get; init; }
+
+    /// <summary>Whether the proxies of the services have another port. The catalog follows once the proxies can.</summary>
+    public bool IsMoved { get; init; }
+
+    /// <summary>Whether the proxies cannot get new listeners.</summary>
+    public bool IsStuck => LacksCertificates || RejectsListeners;
+
     public bool IsHttp => Protocol != "tcp";
 
     public static Combination Create(Random random)
@@ -61,18 +70,20 @@ internal sealed record Combination(string Protocol, string Resolver, string Call
     }
 
     /// <summary>Changes an intention, a setting or the state of the CA.</summary>
-    public Combination Change(Random random) => random.Next(6) switch
+    public Combination Change(Random random) => random.Next(8) switch
     {
         0 => this with { Action = random.GetItems(["", "allow", "deny", IsHttp ? "public" : "deny"], 1)[0] },
         1 => this with { Action = Action == "deny" ? "allow" : "deny" },
         2 => this with { AllowsPartner = !AllowsPartner },
         3 => this with { LacksLogFolder = !LacksLogFolder },
         4 => this with { IsDynamic = !IsDynamic },
+        5 => this with { RejectsListeners = !RejectsListeners },
+        6 => this with { IsMoved = !IsMoved },
         _ => this with { LacksCertificates = !LacksCertificates },
     };
 
     /// <summary>Returns whether the intentions evidently allow everything that those of an earlier combination allowed.</summary>
-    public bool Includes(Combination earlier) => (AllowsPartner || !earlier.AllowsPartner)
+    public bool Includes(Combination earlier) => IsMoved == earlier.IsMoved && (AllowsPartner || !earlier.AllowsPartner)
         && (Action == earlier.Action || earlier.Action == "deny" || (Action == "allow" && !RequiresJwt));
 
     /// <summary>Decides a request as the manual describes intentions.</summary>

@@ -20,7 +20,7 @@ public sealed class CombinationTests
         },
         rounds: 200);
 
-    /// <summary>The proxies reconnect, reject access logs and key files, and wait for a CA that cannot sign.</summary>
+    /// <summary>The proxies reconnect, move, reject access logs, key files and whole listeners, and wait for a CA that cannot sign.</summary>
     [Fact]
     public void Deny_always_applies_and_a_change_that_removes_no_access_fails_no_allowed_request() => Gen.Int.Holds(
         static seed =>
@@ -38,14 +38,14 @@ public sealed class CombinationTests
                 if (next.LacksCertificates && !features.IsDynamic) next = next with { IsDynamic = false };
                 bool reconnects = (next.LacksCertificates && !features.LacksCertificates) || next.IsDynamic != features.IsDynamic || random.Next(3) == 0;
                 mesh.Change(next, reconnects);
-                retained = !next.LacksCertificates ? next : next.Includes(features) ? retained : null;
+                retained = !next.IsStuck ? next : next.Includes(features) ? retained : null;
                 (features, history) = (next, $"{history}\n{next}, reconnects {reconnects}");
                 AssertRequests(mesh, features, retained, history);
             }
         },
-        rounds: 100);
+        rounds: 150);
 
-    /// <param name="retained">The last combination with certificates; null if access may have been removed since.</param>
+    /// <param name="retained">The last combination that the proxies could apply; null if access may have been removed since.</param>
     private static void AssertRequests(ModelMesh mesh, Combination features, Combination? retained, string history)
     {
         foreach ((string sent, string received) in features.IsHttp ? s_paths : [("", "")])
@@ -56,7 +56,7 @@ public sealed class CombinationTests
                 string expected = isAllowed ? ModelEnvoy.Arrival(FindPort(features, isPublic), received) : ModelEnvoy.Denied;
                 string actual = mesh.Send(CreateRequest(sent, hasToken));
 
-                // Without certificates, a new allow may wait, and a deny may close a listener.
+                // While a proxy is stuck, a new allow may wait, and a deny may close a listener.
                 bool mayFail = retained?.Allows(isPublic, hasToken) != isAllowed;
                 if (actual != expected && (!mayFail || actual.StartsWith("arrived", StringComparison.Ordinal)))
                     Assert.Fail($"path {sent}, token {hasToken}: expected {expected}, but {actual}\n{history}");

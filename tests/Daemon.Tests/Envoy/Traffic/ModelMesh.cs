@@ -16,8 +16,11 @@ internal sealed class ModelMesh : IDisposable
 {
     public const int CallerPort = 9000, DbPort = 8001, Db2Port = 8002, SubsetPort = 8003;
 
-    private const int EastGatewayPort = 8443, WestGatewayPort = 8444, TerminatingPort = 8445, SidecarOffset = 13000;
+    private const int EastGatewayPort = 8443, WestGatewayPort = 8444, TerminatingPort = 8445, SidecarOffset = 13000, MoveOffset = 100;
     private const string SubsetFilter = "Service.Meta.v == 1", MissingKeys = "/missing/partner.json";
+
+    private static readonly (string Service, string Filter, int Port)[] s_instances =
+        [("db", "", DbPort), ("db2", "", Db2Port), ("db2", SubsetFilter, SubsetPort)];
 
     private static readonly ModelCa s_east = new("east"), s_west = new("west");
 
@@ -55,6 +58,7 @@ internal sealed class ModelMesh : IDisposable
     {
         _features = features;
         foreach (string service in new[] { "db", "db2" }) WriteIntentions(service);
+        if (!features.IsStuck) SetProxyInstances();
         foreach (ProxyStream stream in _streams) Serve(stream, reconnects);
     }
 
@@ -134,13 +138,24 @@ internal sealed class ModelMesh : IDisposable
         _west.Write("""{"Kind":"service-resolver","Name":"db","Redirect":{"Service":"db","Peer":"east"}}""");
     }
 
-    private void AddServices()
+    private int Move(int port) => _features.IsMoved ? port + MoveOffset : port;
+
+    private void SetProxyInstances()
     {
-        foreach ((string service, string filter, int port) in new[] { ("db", "", DbPort), ("db2", "", Db2Port), ("db2", SubsetFilter, SubsetPort) })
+        foreach ((string service, string filter, int port) in s_instances)
         {
             bool isHealthy = service != "db" || _features.Resolver != "failover";
+            int proxyPort = Move(_features.IsTerminated ? TerminatingPort : port + SidecarOffset);
+            _east.Set(new InstancesQuery(service, "dc1", Connect: true, filter), At(proxyPort, isHealthy));
+        }
+    }
+
+    private void AddServices()
+    {
+        SetProxyInstances();
+        foreach ((string service, string filter, int port) in s_instances)
+        {
             _east.Set(new InstancesQuery(service, "dc1", Connect: false, filter), At(port));
-            _east.Set(new InstancesQuery(service, "dc1", Connect: true, filter), At(_features.IsTerminated ? TerminatingPort : port + SidecarOffset, isHealthy));
             _east.Set(new CentralConfigQuery(service), new ServiceConfigResponse { ProxyConfig = CreateConfig() });
             if (!_features.IsTerminated) AddSidecar(_east, port + SidecarOffset, new() { DestinationServiceName = service, LocalServicePort = port });
         }
@@ -194,6 +209,8 @@ internal sealed class ModelMesh : IDisposable
     private void Serve(ProxyStream stream, bool connects)
     {
         (FakeSnapshot cluster, NodeService registration, ModelEnvoy envoy) = stream;
+        envoy.RejectsListeners = _features.RejectsListeners;
+        if (registration.Port is TerminatingPort or >= DbPort + SidecarOffset) registration = registration with { Port = Move((int)registration.Port) };
         var logs = new AccessLogsConfig { Enabled = _features.LacksLogFolder, Type = "file", Path = "/missing/access.log" };
         cluster.Agent = cluster.Agent with { UsesDynamicUpdates = _features.IsDynamic };
         cluster.Set(new LocalProxyQuery(registration.Id), registration with { Proxy = registration.Proxy with { AccessLogs = logs } });
