@@ -20,7 +20,6 @@ public sealed class BlockingCallTests
         [("src/Net/Platform/Portable/PortableProcess.cs::Start", Processes)] = "runs on the launcher's threads, or in a command",
         [("src/Net/Platform/Portable/PortableProcess.cs::TryReap", Waits)] = "checked to be complete",
         [("src/Net/Platform/ProcessSignals.cs::Register", Waits)] = "a thread that Windows creates for the event",
-        [("src/Net/Platform/Linux/OrphanReaper.cs::PollOrphans", Waits)] = "a thread of its own",
         [("src/Daemon/Host/WindowsService.cs::StopAgent", Waits)] = "the service reports that it has stopped when the call returns",
 
         [("src/Net/DedicatedWork.cs::Wait", Waits)] = "its callers are listed",

@@ -5,7 +5,10 @@ namespace Consul.Fast.Net.Platform;
 /// <summary>Operations on this process, and the creation of child processes.</summary>
 public interface IProcessCalls
 {
-    /// <summary>Prepares this process. Must be called first, before any file is opened or signal is handled.</summary>
+    /// <summary>
+    /// Prepares this process. Must be called first, before any file is opened or signal is handled. In Linux's process 1, it runs the
+    /// command line in a child instead, and does not return.
+    /// </summary>
     void Initialize();
 
     /// <summary>Returns false if standard output is known to be a pipe that its reader has closed, as <c>head</c> does.</summary>

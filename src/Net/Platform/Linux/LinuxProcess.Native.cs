@@ -47,6 +47,26 @@ internal sealed unsafe partial class LinuxProcess
         return WaitId(WaitForPid, Id, (byte*)information, WaitStopped | WaitNoHang) == 0 ? information[6] : 0;
     }
 
+    /// <summary>Starts a child that shares this process's group, streams and environment, and has no blocked signals.</summary>
+    /// <returns>The error number, or 0.</returns>
+    public static int SpawnInThisGroup(string program, string[] args, out int pid)
+    {
+        byte* attributes = stackalloc byte[OpaqueSize];
+        byte* signals = stackalloc byte[OpaqueSize];
+        pid = 0;
+        byte** path = ToNative([program]);
+        byte** arguments = ToNative(args);
+        _ = SignalsEmpty(signals);
+        int error = AttributesInit(attributes);
+        if (error == 0) error = AttributesSetMask(attributes, signals);
+        if (error == 0) error = AttributesSetFlags(attributes, SpawnSetSignalMask);
+        if (error == 0) error = SpawnPath(out pid, path[0], actions: null, attributes, arguments, NativeEnvironment);
+        _ = AttributesDestroy(attributes);
+        Free(path);
+        Free(arguments);
+        return error;
+    }
+
     private static int Spawn(ProcessLaunch launch, (int? Input, int Output, int Error) streams, out int pid)
     {
         byte* actions = stackalloc byte[OpaqueSize];
@@ -132,13 +152,13 @@ internal sealed unsafe partial class LinuxProcess
     private static partial int WaitId(int kind, int pid, byte* information, int options);
 
     [LibraryImport("libc", EntryPoint = "waitpid", SetLastError = true)]
-    private static partial int WaitPid(int pid, out int status, int options);
+    internal static partial int WaitPid(int pid, out int status, int options);
 
     [LibraryImport("libc", EntryPoint = "kill", SetLastError = true)]
     internal static partial int SendSignal(int pid, int signal);
 
     [LibraryImport("libc", EntryPoint = "sigemptyset")]
-    private static partial int SignalsEmpty(byte* signals);
+    internal static partial int SignalsEmpty(byte* signals);
 
     [LibraryImport("libc", EntryPoint = "sigfillset")]
     private static partial int SignalsFill(byte* signals);

@@ -31,12 +31,7 @@ internal sealed partial class LinuxProcess : SpawnedProcess
             || (launch.Output != ProcessOutputMode.Inherited && !output.TryOpen(out error))
             || (launch.Output == ProcessOutputMode.Separate && !errors.TryOpen(out error))) return null;
         int? stdin = launch.InheritsInput ? 0 : input.ChildEnd;
-        int problem = 0;
-        int pid = OrphanReaper.SpawnOwned(() =>
-        {
-            problem = Spawn(launch, (stdin, output.ChildEnd ?? 1, errors.ChildEnd ?? output.ChildEnd ?? 2), out int child);
-            return problem == 0 ? child : 0;
-        });
+        int problem = Spawn(launch, (stdin, output.ChildEnd ?? 1, errors.ChildEnd ?? output.ChildEnd ?? 2), out int pid);
         if (problem != 0)
         {
             error = problem == ErrorNoEntry
@@ -90,7 +85,6 @@ internal sealed partial class LinuxProcess : SpawnedProcess
             end = response != Id ? ProcessEnd.Unknown
                 : (status & SignalMask) == 0 ? ProcessEnd.FromCode((status >> 8) & 0xff)
                 : ProcessEnd.FromSignal(status & SignalMask, (status & CoreDumped) != 0);
-            if (response != 0) OrphanReaper.Release(Id);
             return _reaped = response != 0;
         }
     }

@@ -12,7 +12,7 @@ internal sealed partial class LinuxProcessCalls : IProcessCalls
         DescriptorTable.Raise();
         // Exit codes are lost while this signal is ignored, and once the runtime has set up signal handling it stays ignored.
         SignalActions.StopIgnoring(SignalNumber.ChildExited);
-        if (Environment.ProcessId == 1) OrphanReaper.Start();
+        if (Environment.ProcessId == 1) Environment.Exit(InitProcess.Run());
     }
 
     public bool IsOutputRead() => StandardStreams.IsOutputRead();

@@ -19,10 +19,8 @@ internal static partial class SignalActions
     public static unsafe void StopIgnoring(int signal)
     {
         byte* action = stackalloc byte[ActionSize];
-        if (GetAction(signal, null, action) == 0 && *(nint*)action == Ignore) RestoreDefault(signal);
+        if (GetAction(signal, null, action) == 0 && *(nint*)action == Ignore) SetHandler(signal, Default);
     }
-
-    public static void RestoreDefault(int signal) => SetHandler(signal, Default);
 
     /// <summary>Ignores a signal until the result is disposed. Only for signals that the runtime does not handle.</summary>
     public static IDisposable IgnoreTemporarily(int signal) => new SavedAction(signal, SetHandler(signal, Ignore));

@@ -9,6 +9,8 @@ internal static class SignalNumber
     public const int Interrupt = 2;
     public const int Quit = 3;
     public const int Kill = 9;
+    public const int UserOne = 10;
+    public const int UserTwo = 12;
     public const int Terminate = 15;
     public const int ChildExited = 17;
     public const int Continue = 18;
