@@ -1,3 +1,6 @@
+using System.Net;
+using System.Net.NetworkInformation;
+
 namespace Consul.Fast.Net.Platform;
 
 /// <summary>
@@ -32,6 +35,10 @@ public interface IHostInfo
     /// <summary>Returns the name of the network interface that has the default route, or null.</summary>
     string? FindDefaultInterface();
 
+    /// <summary>Returns the addresses of all network interfaces, grouped by interface.</summary>
+    /// <exception cref="NetworkInformationException">The operating system cannot list the interfaces.</exception>
+    IReadOnlyList<HostAddress> ListAddresses();
+
     /// <summary>Returns the CPU time and resident bytes of a process, or null if it does not exist.</summary>
     (TimeSpan Cpu, long Memory)? MeasureProcess(long id);
 
@@ -45,6 +52,19 @@ public interface IHostInfo
 
     /// <summary>Returns a soft limit of this process: -1 if it is unlimited, and null if it is unknown.</summary>
     long? ReadLimit(ProcessLimit limit);
+}
+
+/// <summary>An address, without its scope ID, and the state of its network interface.</summary>
+public sealed record HostAddress(string InterfaceName, IPAddress Address, int PrefixLength)
+{
+    /// <summary>Whether the interface is enabled and has a carrier.</summary>
+    public bool IsUp { get; init; }
+
+    public bool IsLoopback { get; init; }
+
+    public bool IsPointToPoint { get; init; }
+
+    public bool SupportsMulticast { get; init; }
 }
 
 public enum ProcessLimit

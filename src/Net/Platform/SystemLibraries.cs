@@ -10,9 +10,11 @@ public static class SystemLibraries
     [SupportedOSPlatformGuard("linux")]
     private static bool IsStatic { get; } = OperatingSystem.IsLinux() && StaticLinking.IsActive();
 
-    /// <summary>Adapts the static binary to its host. Call once, before the process starts a thread or resolves a name or user.</summary>
+    /// <summary>Adapts the libraries to the host. Call once, before the process starts a thread or resolves a name or user.</summary>
     public static void Initialize()
     {
+        // Without "multi on" in /etc/host.conf, glibc returns only the first address that /etc/hosts has for a name.
+        if (OperatingSystem.IsLinux()) NativeEnvironment.Override("RESOLV_MULTI", "on");
         if (!IsStatic) return;
         StaticLinking.DisablePlugins();
         SystemTrustStore.UseHostPaths();

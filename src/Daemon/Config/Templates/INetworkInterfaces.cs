@@ -1,6 +1,4 @@
-using System.Net;
 using System.Net.NetworkInformation;
-using System.Net.Sockets;
 using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Daemon.Config.Templates;
@@ -26,33 +24,19 @@ internal sealed class HostNetworkInterfaces : INetworkInterfaces
     public IReadOnlyList<InterfaceAddress> List()
     {
         string? defaultRoute = CurrentPlatform.Host.FindDefaultInterface();
-        var result = new List<InterfaceAddress>();
-        foreach (NetworkInterface network in NetworkInterface.GetAllNetworkInterfaces())
-        {
-            InterfaceFlags flags = GetFlags(network);
-            foreach (UnicastIPAddressInformation address in network.GetIPProperties().UnicastAddresses)
-            {
-                // Strip the scope ID from link-local addresses.
-                IPAddress plain = address.Address.AddressFamily == AddressFamily.InterNetworkV6
-                    ? new IPAddress(address.Address.GetAddressBytes()) : address.Address;
-                result.Add(new InterfaceAddress(network.Name, plain, address.PrefixLength, flags, network.Name == defaultRoute));
-            }
-        }
-
-        return result;
+        return
+        [
+            .. CurrentPlatform.Host.ListAddresses().Select(each => new InterfaceAddress(
+                each.InterfaceName, each.Address, each.PrefixLength, GetFlags(each), each.InterfaceName == defaultRoute)),
+        ];
     }
 
-    private static InterfaceFlags GetFlags(NetworkInterface network)
+    private static InterfaceFlags GetFlags(HostAddress address)
     {
-        var flags = InterfaceFlags.None;
-        if (network.OperationalStatus is OperationalStatus.Up or OperationalStatus.Unknown) flags |= InterfaceFlags.Up;
-        if (network.SupportsMulticast) flags |= InterfaceFlags.Multicast;
-        flags |= network.NetworkInterfaceType switch
-        {
-            NetworkInterfaceType.Loopback => InterfaceFlags.Loopback,
-            NetworkInterfaceType.Tunnel or NetworkInterfaceType.Ppp => InterfaceFlags.PointToPoint,
-            _ => InterfaceFlags.Broadcast,
-        };
+        InterfaceFlags flags = address.IsLoopback ? InterfaceFlags.Loopback
+            : address.IsPointToPoint ? InterfaceFlags.PointToPoint : InterfaceFlags.Broadcast;
+        if (address.IsUp) flags |= InterfaceFlags.Up;
+        if (address.SupportsMulticast) flags |= InterfaceFlags.Multicast;
         return flags;
     }
 }

@@ -97,6 +97,8 @@ internal sealed partial class LinuxHostInfo : IHostInfo
         .Select(static fields => fields[0])
         .FirstOrDefault();
 
+    public IReadOnlyList<HostAddress> ListAddresses() => InterfaceList.Read();
+
     public (TimeSpan Cpu, long Memory)? MeasureProcess(long id)
     {
         string file = string.Create(CultureInfo.InvariantCulture, $"/proc/{id}/statm");

@@ -48,6 +48,19 @@ internal sealed class PortableHostInfo : IHostInfo
         network.OperationalStatus == OperationalStatus.Up && network.GetIPProperties().GatewayAddresses.Any(static gateway =>
             gateway.Address.AddressFamily == AddressFamily.InterNetwork && !gateway.Address.Equals(IPAddress.Any)))?.Name;
 
+    public IReadOnlyList<HostAddress> ListAddresses() =>
+    [
+        .. from network in NetworkInterface.GetAllNetworkInterfaces()
+           from address in network.GetIPProperties().UnicastAddresses
+           select new HostAddress(network.Name, new IPAddress(address.Address.GetAddressBytes()), address.PrefixLength)
+           {
+               IsUp = network.OperationalStatus is OperationalStatus.Up or OperationalStatus.Unknown,
+               IsLoopback = network.NetworkInterfaceType == NetworkInterfaceType.Loopback,
+               IsPointToPoint = network.NetworkInterfaceType is NetworkInterfaceType.Tunnel or NetworkInterfaceType.Ppp,
+               SupportsMulticast = network.SupportsMulticast,
+           },
+    ];
+
     public (TimeSpan Cpu, long Memory)? MeasureProcess(long id)
     {
         try
