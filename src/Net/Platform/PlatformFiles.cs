@@ -40,13 +40,14 @@ public static class PlatformFiles
     }
 
     /// <summary>
-    /// Returns the directory for a temporary copy of a file: the system's, or the file's own on a host without <c>/tmp</c> and
-    /// <c>TMPDIR</c>, such as an empty container.
+    /// Returns the directory for a temporary copy of a file: the system's, unless that is a missing or read-only <c>/tmp</c>, as in a
+    /// hardened container. The file's own directory is next, and then the shared memory that container engines always mount.
     /// </summary>
     public static string GetTemporaryDirectory(string file)
     {
         string system = Path.GetTempPath();
-        return system != "/tmp/" || Directory.Exists(system) ? system : Path.GetDirectoryName(file) ?? system;
+        if (system != "/tmp/") return system;
+        return Array.Find([system, Path.GetDirectoryName(file) ?? system, "/dev/shm"], IsWritable) ?? system;
     }
 
     /// <summary>Returns the file system that contains a path.</summary>
@@ -63,5 +64,18 @@ public static class PlatformFiles
         const int NoSpace = 28, NoQuotaOnLinux = 122, NoQuotaOnBsd = 69, DiskFullOnWindows = unchecked((int)0x80070070);
         return error.HResult is NoSpace or DiskFullOnWindows
             || error.HResult == (OperatingSystem.IsLinux() ? NoQuotaOnLinux : NoQuotaOnBsd);
+    }
+
+    private static bool IsWritable(string directory)
+    {
+        try
+        {
+            File.Create(Path.Combine(directory, $".write-{Guid.NewGuid():N}.tmp"), bufferSize: 0, FileOptions.DeleteOnClose).Dispose();
+            return true;
+        }
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
+        {
+            return false;
+        }
     }
 }

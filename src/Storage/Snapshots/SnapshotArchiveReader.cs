@@ -198,7 +198,8 @@ internal sealed class SnapshotArchiveReader(string temporaryDirectory) : IDispos
         catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
             file?.Dispose();
-            throw new SnapshotFileException("failed to create temp snapshot file: " + FileErrorText.Describe(ex), ex);
+            string remedy = temporaryDirectory == Path.GetTempPath() ? $" ({temporaryDirectory}); set TMPDIR to a writable directory" : "";
+            throw new SnapshotFileException($"failed to create temp snapshot file: {FileErrorText.Describe(ex)}{remedy}", ex);
         }
     }
 
