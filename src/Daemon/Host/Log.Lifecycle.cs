@@ -84,6 +84,9 @@ internal static partial class LogLifecycle
     [LoggerMessage(5016, LogLevel.Information, "Reloading configuration...")]
     public static partial void Reloading(this ILogger logger);
 
+    [LoggerMessage(6492, LogLevel.Information, "Running in dev mode: nothing is stored, and all data is lost when the agent stops")]
+    public static partial void StoresNothing(this ILogger logger);
+
     [LoggerMessage(5037, LogLevel.Information, "The HTTP API is at {Address}")]
     public static partial void ServesApi(this ILogger logger, string address);
 

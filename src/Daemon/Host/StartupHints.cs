@@ -16,6 +16,7 @@ internal static class StartupHints
     public static async Task LogAsync(AgentProcessContext context, IAgentProcess process, ILogger logger)
     {
         AgentConfig config = context.Config;
+        if (config.Node.DevMode) logger.StoresNothing();
         if (config.Addresses.Http is not [var http, ..]) return;
         if (config.Node.DevMode)
             await process.Registered.WaitAsync(s_registrationWait, context.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

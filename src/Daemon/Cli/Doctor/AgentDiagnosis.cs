@@ -63,6 +63,8 @@ internal sealed class AgentDiagnosis(DoctorClient client, Diagnosis diagnosis, R
 
     private void CheckDisk(AgentInfo agent)
     {
+        if (agent.IsDevMode)
+            diagnosis.AddAdvisory(Areas.Disks, $"{agent.Node} runs in dev mode and stores nothing, so all data is lost when it stops");
         if (agent.DiskError.Length > 0)
             diagnosis.AddCause(Areas.Disks, $"{agent.Node} cannot write its data directory: {agent.DiskError}", "df -h");
         if (agent.PendingChangesError.Length == 0) return;

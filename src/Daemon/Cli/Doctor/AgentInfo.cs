@@ -18,6 +18,8 @@ internal sealed class AgentInfo(JsonElement root)
 
     public bool IsServer { get; } = root.Field("Config").Flag("Server");
 
+    public bool IsDevMode { get; } = IsSet(root, "DevMode");
+
     /// <summary>Whether the agent knows another member of the LAN pool, in any state.</summary>
     public bool HasPeers { get; } = GetStat(root, "serf_lan", "members") is not ("" or "0" or "1");
 
