@@ -1,7 +1,7 @@
 # Installs what the stages of .ci/run need, into the system or artifacts/. Sourced from the root of the checkout.
 
 readonly compiler_packages="clang zlib1g-dev cmake make pkg-config libssl-dev"
-readonly packaging_packages="util-linux iproute2 mount sudo curl jq openssl tini unzip bind9-dnsutils"
+readonly packaging_packages="util-linux iproute2 mount sudo curl busybox jq openssl tini unzip bind9-dnsutils"
 readonly test_packages="$packaging_packages python3-consul python3-yaml golang-go golang-github-hashicorp-yamux-dev
     golang-github-hashicorp-net-rpc-msgpackrpc-dev golang-github-hashicorp-go-msgpack-dev golang-github-hashicorp-raft-dev
     serf e2fsprogs iptables dnsmasq-base unbound haproxy chromium nginx prometheus"

@@ -8,6 +8,13 @@ is_other_program() {
     [ $? = 127 ]
 }
 
-is_other_program "${1-}" || set -- /usr/bin/consul "$@"
+# The chart's warnings do not apply outside Kubernetes.
+if [ "${CONSUL_FAST_IMAGE-}" = helm ] && [ -z "${KUBERNETES_SERVICE_HOST-}" ]; then CONSUL_FAST_IMAGE=standard; fi
+
+case ${1-} in
+    # Under the name "consul", the agent would treat its command like "consul agent", and could omit files of /consul/config.
+    agent | default-agent) set -- /usr/bin/consul-fast "$@" ;;
+    *) is_other_program "${1-}" || set -- /usr/bin/consul "$@" ;;
+esac
 # tini forwards signals, and reaps the orphans of script checks and of probes that time out.
 exec /usr/bin/tini -s -- "$@"

@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Config.Image;
 using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Cli;
@@ -20,6 +21,8 @@ internal sealed class CommandDispatcher
     {
         try
         {
+            if (args is [DefaultCommand.Name, .. var flags])
+                args = [.. DefaultCommand.Resolve(context.GetVariables(ImageVariables.Prefix), context.Error.WriteLine), .. flags];
             return await DispatchAsync(ProgramName.SkipInImage(args, context.Environment), context);
         }
         catch (Exception ex)

@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Cli;
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Config.Image;
 using Consul.Fast.Daemon.Config.Origins;
 using Consul.Fast.Daemon.Files;
 
@@ -66,6 +67,59 @@ public sealed class ImageTests : IDisposable
         Assert.Empty(loaded.Config.IgnoredSources);
     }
 
+    [Theory]
+    [InlineData("a.json", "variable a", "z.json")]
+    [InlineData("local.json", "variable", "a.json, z.json")]
+    [InlineData("host/", "variable host", "a.json, z.json")]
+    [InlineData("host/host.json", "variable host", "a.json, z.json")]
+    [InlineData("", "a variable z", null)]
+    [InlineData("../other.json", "a variable z other", null)]
+    public void Consul_agent_that_names_a_part_of_the_directory_loads_only_that(string path, string expected, string? omitted)
+    {
+        Directory.CreateDirectory(Path.Combine(_directory, "host"));
+        foreach (string name in (string[])["a", "z", "host/host", "../other"]) Write($"{name}.json", Join(Path.GetFileName(name)));
+        _setup.Variables[LocalConfig] = Join("variable");
+        List<string> warnings = [];
+        var files = new ImageFiles(new ImageVariables(_setup.Variables) { IsRunAsConsul = true }, warnings);
+
+        IEnumerable<object?> joins = files.Read([$"{_directory}/{path}"], "", Assert.Fail)
+            .SelectMany(static layer => (List<object?>)layer.Values["retry_join"]!);
+
+        Assert.Equal(expected, string.Join(' ', joins));
+        Assert.Equal(omitted, warnings.SingleOrDefault()?.Split("and not: ")[1]);
+    }
+
+    [Theory]
+    [InlineData("CONSUL_BIND", "-bind=10.9.0.1", "bind_addr")]
+    [InlineData("CONSUL_BIND", "--bind 10.9.0.1", "bind_addr")]
+    [InlineData("CONSUL_CLIENT", "-client=10.9.0.1", "client_addr")]
+    public void Flag_in_a_variable_overrides_files_and_the_interface_but_not_flags(string variable, string value, string key)
+    {
+        Write("z.hcl", "bind_addr = \"10.1.2.3\" client_addr = \"10.1.2.3\"");
+        _setup.Variables[variable] = value;
+        _setup.Variables[variable + "_INTERFACE"] = "missing";
+
+        Assert.Equal("10.9.0.1", Load().Source[key]);
+        Assert.Empty(Load().Config.IgnoredSources);
+        Assert.Equal("127.0.0.1", Load("-bind=127.0.0.1 -client=127.0.0.1").Source[key]);
+    }
+
+    [Theory]
+    [InlineData("0.0.0.0")]
+    [InlineData("-bind=0.0.0.0")]
+    [InlineData("-client=0.0.0.0 -ui")]
+    public void Other_text_in_that_variable_is_reported_unless_a_flag_sets_the_address(string value)
+    {
+        _setup.Variables["CONSUL_CLIENT"] = value;
+
+        LoadedConfig loaded = Load();
+
+        Assert.Null(loaded.Source["client_addr"]);
+        Assert.True(Warns(loaded, "must be one flag: -client=ADDRESS"));
+        Assert.Contains("environment variable CONSUL_CLIENT", loaded.Config.IgnoredSources);
+        Assert.Empty(Load("-client=0.0.0.0").Config.IgnoredSources);
+    }
+
     [Fact]
     public void Missing_directory_is_reported_and_the_variable_still_applies()
     {
@@ -116,6 +170,7 @@ public sealed class ImageTests : IDisposable
     {
         Assert.Equal("/consul/data", Load().Config.Node.DataDir);
         Assert.Empty(Load("-dev").Config.Node.DataDir);
+        Assert.True(Warns(Load("-dev"), "dev mode stores nothing"));
         Assert.True(Warns(Load("-config-dir=DIR"), "has no configuration file"));
         _setup.Variables["CONSUL_DATA_DIR"] = "/other";
         Assert.Equal("/other", Load().Config.Node.DataDir);
@@ -123,12 +178,14 @@ public sealed class ImageTests : IDisposable
 
     [Theory]
     [InlineData("-data-dir=/flag", "/consul/data", "/flag", false)]
-    [InlineData("-config-dir=DIR", "/consul/data /local", "/file", true)]
+    [InlineData("-config-dir=DIR", "/consul/data /local", "/local", false)]
+    [InlineData("-config-dir=DIR", "/consul/data", "/consul/data", true)]
+    [InlineData("-config-dir=DIR", "", "/file", true)]
     [InlineData("-config-file=DIR/a.hcl", "/consul/data /file", "/file", false)]
     [InlineData("", "", "/local", false)]
     [InlineData("", "/consul/data /local", "/local", false)]
     [InlineData("", "/consul/data", "/consul/data", true)]
-    public void Named_data_directory_never_moves_and_others_prefer_a_volume(string flags, string volumes, string expected, bool warns)
+    public void Flag_selects_the_data_directory_and_files_prefer_a_volume(string flags, string volumes, string expected, bool warns)
     {
         Write("a.hcl", "data_dir = \"/file\"");
         _setup.Variables[LocalConfig] = """{"data_dir": "/local"}""";
@@ -143,6 +200,15 @@ public sealed class ImageTests : IDisposable
     }
 
     [Fact]
+    public void Data_directory_of_a_named_file_moves_to_the_volume()
+    {
+        Write("../other.hcl", "data_dir = \"/opt/consul\"");
+        _setup.IsOnVolume = static path => path == "/consul/data";
+
+        Assert.Equal("/consul/data", Load("-config-file=DIR/../other.hcl").Config.Node.DataDir);
+    }
+
+    [Fact]
     public void Data_directory_in_use_does_not_move_to_a_new_volume()
     {
         Directory.CreateDirectory($"{_root}/own/serf");
@@ -150,6 +216,7 @@ public sealed class ImageTests : IDisposable
         _setup.IsOnVolume = static path => path == "/consul/data";
 
         Assert.Equal($"{_root}/own", Load().Config.Node.DataDir);
+        Assert.Equal($"{_root}/own", Load("-config-dir=DIR").Config.Node.DataDir);
     }
 
     [Fact]

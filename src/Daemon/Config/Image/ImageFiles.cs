@@ -19,12 +19,16 @@ internal sealed class ImageFiles(ImageVariables variables, List<string> warnings
     /// <exception cref="ConfigException">A source cannot be read or is not a valid configuration.</exception>
     public List<ConfigLayer> Read(string[] paths, string format, Action<string> skip)
     {
+        // The other files may be those of other containers, and HashiCorp's image does not load them for such a command.
+        bool selectsFiles = variables.IsRunAsConsul && Array.Exists(paths, IsBelowDirectory);
         // A command for HashiCorp's image may name the variable's file.
         paths = Array.FindAll(paths, path => _localConfig is null || !IsLocalFile(path) || File.Exists(path));
         List<ConfigLayer> layers = [.. FileSource.Read(paths, format, skip)];
         bool isNamed = Array.Exists(paths, path => RealPath.Resolve(path) == _realDirectory);
         // The format of the named files says nothing about the directory, which may also hold certificates.
-        if (!isNamed && HasDirectory()) layers.InsertRange(0, ReadDirectory(layers, paths.Length == 0 ? format : "", skip));
+        if (!isNamed && !selectsFiles && HasDirectory())
+            layers.InsertRange(0, ReadDirectory(layers, paths.Length == 0 ? format : "", skip));
+        if (!isNamed && selectsFiles) ReportOmittedFiles(layers);
         if (_localConfig is not null) InsertLocalConfig(layers, _localConfig, isNamed);
         return layers;
     }
@@ -44,6 +48,26 @@ internal sealed class ImageFiles(ImageVariables variables, List<string> warnings
         }
 
         return added;
+    }
+
+    private void ReportOmittedFiles(List<ConfigLayer> named)
+    {
+        HashSet<string> loaded = [.. named.Select(static layer => RealPath.Resolve(layer.FilePath))];
+        try
+        {
+            string[] omitted =
+            [
+                .. Directory.EnumerateFiles(_directory)
+                    .Where(file => Path.GetExtension(file) is ".json" or ".hcl" && !loaded.Contains(RealPath.Resolve(file)))
+                    .Select(static file => Path.GetFileName(file)).Order(StringComparer.Ordinal),
+            ];
+            if (omitted.Length > 0)
+                warnings.Add($"\"consul agent\" loads only the files of {_directory} that it names, and not: {string.Join(", ", omitted)}");
+        }
+        catch (Exception ex) when (GoErrors.IsFileError(ex))
+        {
+            warnings.Add($"cannot list the files that the command does not name: {GoErrors.File("open", _directory, ex)}");
+        }
     }
 
     /// <summary>Inserts the variable where its file would be among the files of the directory.</summary>
@@ -90,7 +114,12 @@ internal sealed class ImageFiles(ImageVariables variables, List<string> warnings
         }
     }
 
+    private bool IsBelowDirectory(string path) =>
+        Path.GetDirectoryName(path) is { } parent && (IsInDirectory(path) || (parent.Length > 0 && IsBelowDirectory(parent)));
+
     private bool IsLocalFile(string path) => Path.GetFileName(path) == LocalName && IsInDirectory(path);
 
-    private bool IsInDirectory(string file) => RealPath.Resolve(Path.GetDirectoryName(Path.GetFullPath(file))!) == _realDirectory;
+    private bool IsInDirectory(string file) =>
+        Path.GetDirectoryName(Path.TrimEndingDirectorySeparator(Path.GetFullPath(file))) is { } parent
+        && RealPath.Resolve(parent) == _realDirectory;
 }

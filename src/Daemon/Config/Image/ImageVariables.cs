@@ -14,12 +14,22 @@ internal sealed class ImageVariables(IReadOnlyDictionary<string, string> variabl
     public const string LocalConfig = Prefix + "LOCAL_CONFIG";
     public const string BindInterface = Prefix + "BIND_INTERFACE";
     public const string ClientInterface = Prefix + "CLIENT_INTERFACE";
+    public const string Bind = Prefix + "BIND";
+    public const string Client = Prefix + "CLIENT";
     private const string ConfigDir = Prefix + "CONFIG_DIR";
 
-    /// <summary>Omits the variables for the directories, which start scripts commonly use for their own purposes.</summary>
+    /// <summary>Omits the variables for the directories and flags, which start scripts commonly use for their own purposes.</summary>
     private static readonly string[] s_imageOnly = [LocalConfig, BindInterface, ClientInterface];
 
     public bool IsImage => Find(EnvironmentSource.Image) is not null;
+
+    /// <summary>
+    /// Whether the command line starts with <c>consul agent</c>. HashiCorp's entry point adds its flags only to a plain <c>agent</c>.
+    /// </summary>
+    public bool IsRunAsConsul { get; init; } =
+        Environment.GetCommandLineArgs().Take(2).Any(static arg => Path.GetFileName(arg) == "consul");
+
+    public bool SetsClientAddress => IsImage && (Find(Client) ?? Find(ClientInterface)) is not null;
 
     public string ConfigDirectory => Find(ConfigDir) ?? "/consul/config";
 
@@ -37,6 +47,16 @@ internal sealed class ImageVariables(IReadOnlyDictionary<string, string> variabl
         if (Find(ConfigDir) is { } directory && !Path.Exists(directory)) yield return (ConfigDir, $"{directory} does not exist");
         const string LocalConfigFile = LocalConfig + VariableNames.FileSuffix;
         if (Find(LocalConfigFile) is not null) yield return (LocalConfigFile, $"ignored; use {EnvironmentSource.Prefix}HCL_FILE");
+    }
+
+    /// <summary>Returns the flag that <see cref="Bind"/> or <see cref="Client"/> holds, such as <c>-bind</c>.</summary>
+    public static string GetFlag(string name) => "-" + name[Prefix.Length..].ToLowerInvariant();
+
+    /// <summary>Returns the address in a value such as <c>-bind=10.0.0.1</c>, or null if the value is anything but that one flag.</summary>
+    public string? FindFlagValue(string name)
+    {
+        if (Find(name)?.Split(['=', ' '], 2, StringSplitOptions.TrimEntries) is not [var flag, { Length: > 0 } value]) return null;
+        return (flag == GetFlag(name) || flag == "-" + GetFlag(name)) && !value.Contains(" -", StringComparison.Ordinal) ? value : null;
     }
 
     public string? Find(string name) => SettingText.Unwrap(variables.GetValueOrDefault(name, "")) is { Length: > 0 } text ? text : null;
