@@ -48,13 +48,15 @@ internal static class ConfigLoader
     /// </summary>
     private static readonly string[] EssentialKeys = ["datacenter", "bind_addr"];
 
+    /// <param name="inspect">Receives the merged settings before they are validated.</param>
     /// <exception cref="ConfigException">The configuration is invalid.</exception>
-    public static LoadedConfig Load(ConfigInput input, ConfigEnvironment environment)
+    public static LoadedConfig Load(
+        ConfigInput input, ConfigEnvironment environment, Action<IReadOnlyList<EffectiveSetting>>? inspect = null)
     {
         var warnings = new List<string>();
         try
         {
-            return Load(input, environment.Snapshot(), warnings);
+            return Load(input, environment.Snapshot(), warnings, inspect);
         }
         catch (ConfigException e) when (warnings.Count > 0)
         {
@@ -63,7 +65,8 @@ internal static class ConfigLoader
         }
     }
 
-    private static LoadedConfig Load(ConfigInput input, ConfigEnvironment environment, List<string> warnings)
+    private static LoadedConfig Load(
+        ConfigInput input, ConfigEnvironment environment, List<string> warnings, Action<IReadOnlyList<EffectiveSetting>>? inspect)
     {
         var variables = new EnvironmentSource(environment.Variables, warnings);
         ConfigLayer variableValues = variables.Read();
@@ -87,6 +90,9 @@ internal static class ConfigLoader
         if (image.IsImage) imageSettings.AppendTo(layers, devMode);
         ConfigObject merged = SourceMerger.Merge(layers);
         AclBuilder.AddImpliedKeys(merged);
+        NearMiss[] nearMisses = FindNearMisses(merged, layers, environment, devMode);
+        warnings.AddRange(nearMisses.Select(static each => each.Warning));
+        inspect?.Invoke(SettingOrigins.Trace(merged, layers, environment));
 
         var builder = new ConfigBuilder(merged, devMode, environment);
         AgentConfig config = builder.Build(input.DefinitionsOnly);
@@ -106,6 +112,7 @@ internal static class ConfigLoader
             [
                 .. variables.Ignored.Concat(ignored.Select(static each => each.Name)).Select(EnvironmentSource.Describe),
                 .. imageSettings.Ignored,
+                .. nearMisses.Select(static each => each.Source),
                 .. UnusedInput.FindFiles(skipped, merged, variables.ValueFiles).Select(static file => $"file {file}"),
             ],
         };
@@ -144,6 +151,14 @@ internal static class ConfigLoader
             static (text, i) => new ConfigLayer(ConfigLayerKind.HclFlag, "flag -hcl", FileSource.ParseFragment(text, $"flags-{i}.hcl"))));
         return layers;
     }
+
+    /// <summary>Also removes the tokens from <paramref name="merged"/> that must not grant access.</summary>
+    private static NearMiss[] FindNearMisses(ConfigObject merged, List<ConfigLayer> layers, ConfigEnvironment environment, bool devMode) =>
+    [
+        .. layers.SelectMany(static layer => layer.Assignments).Select(static each => each.NearMiss).OfType<NearMiss>().Distinct(),
+        .. ShortVariables.Find(environment.Variables, merged, devMode),
+        .. SecretReferences.Remove(merged, () => SettingOrigins.Trace(merged, layers, environment)),
+    ];
 
     private static IEnumerable<string> FindOtherSecretVariables(List<ConfigLayer> layers, ConfigEnvironment environment)
     {

@@ -80,10 +80,10 @@ internal sealed class AgentCommand : ICommand
             if (FindUsageError() is { } misuse) return Reject(context, misuse);
             if (_demo.Value && (_flags.Dev ?? new EnvironmentSource(environment.Variables).Dev()) != true)
                 return Reject(context, "-demo requires -dev");
-            LoadedConfig loaded = ConfigLoader.Load(input, environment);
+            LoadedConfig loaded = ConfigLoader.Load(input, environment, _printConfig.Value ? settings => Print(settings, context) : null);
             if (_demo.Value && DemoData.Check(loaded.Config) is { } unsuitable) return Reject(context, unsuitable);
             if (_validate.Value) return await ValidateAsync(loaded, context);
-            if (_printConfig.Value) return PrintConfig(loaded, context);
+            if (_printConfig.Value) return PrintWarnings(loaded, context);
             // Child processes inherit the process's environment. A reload uses the copy that was taken above.
             foreach (string name in loaded.SecretVariables) Environment.SetEnvironmentVariable(name, null);
             await using AgentLogging logging = AgentLogging.Create(
@@ -209,13 +209,16 @@ internal sealed class AgentCommand : ICommand
         return config;
     }
 
-    private int PrintConfig(LoadedConfig loaded, CommandContext context)
+    private void Print(IReadOnlyList<EffectiveSetting> settings, CommandContext context)
+    {
+        if (_format.Value == "json") ConfigPrinter.PrintJson(settings, context.Out);
+        else ConfigPrinter.PrintText(settings, context.Out);
+    }
+
+    private static int PrintWarnings(LoadedConfig loaded, CommandContext context)
     {
         StartupWarnings.LogForSources(loaded, new WarningPrinter(context.Error));
         if (loaded.Config.Node.DevMode) context.Error.WriteLine("dev mode changes the defaults of settings that are not listed");
-        IReadOnlyList<EffectiveSetting> settings = SettingOrigins.Trace(loaded);
-        if (_format.Value == "json") ConfigPrinter.PrintJson(settings, context.Out);
-        else ConfigPrinter.PrintText(settings, context.Out);
         return ExitCode.Success;
     }
 

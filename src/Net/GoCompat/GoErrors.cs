@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using Consul.Fast.Net.Text;
 
 namespace Consul.Fast.Net.GoCompat;
 
@@ -9,8 +10,9 @@ public static class GoErrors
     /// <summary>The largest errno. Other HResult values come from .NET rather than from the OS.</summary>
     private const int MaxSystemError = 4095;
 
-    /// <summary>Formats a file error: <c>open f: no such file or directory</c>.</summary>
-    public static string File(string operation, string path, Exception ex) => $"{operation} {path}: {Reason(ex, path)}";
+    /// <summary>Formats a file error: <c>open f: no such file or directory</c>. PEM text is omitted: it may be a private key.</summary>
+    public static string File(string operation, string path, Exception ex) =>
+        $"{operation} {(PemContent.IsIn(path) ? "<PEM text instead of a path>" : path)}: {Reason(ex, path)}";
 
     /// <summary>Formats a dial error: <c>dial tcp 127.0.0.1:8500: connect: connection refused</c>.</summary>
     public static string Dial(string network, string address, SocketException ex) => $"dial {network} {address}: {Socket(ex)}";

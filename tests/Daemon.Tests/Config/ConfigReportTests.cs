@@ -5,6 +5,8 @@ namespace Consul.Fast.Daemon.Tests.Config;
 /// <summary>Tests <c>-validate</c>, <c>-strict</c> and <c>-print-config</c>.</summary>
 public sealed class ConfigReportTests : IDisposable
 {
+    private const string Pem = "-----BEGIN EC PRIVATE KEY-----\ns3cret\n-----END EC PRIVATE KEY-----";
+
     private readonly string _folder = Directory.CreateTempSubdirectory("consul-fast-report-").FullName;
     private readonly Dictionary<string, string> _variables = [];
 
@@ -83,6 +85,60 @@ public sealed class ConfigReportTests : IDisposable
 
             """,
             run.Out.Replace(_folder + "/", "", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("pretty")]
+    [InlineData("json")]
+    public async Task Print_config_shows_the_sources_of_an_invalid_configuration(string format)
+    {
+        Write("b.hcl", "server = true bootstrap_expect = 3");
+        _variables["CONSUL_FAST_SERVER"] = "false";
+        CliRun run = await RunAgent("-print-config", $"-format={format}");
+        Assert.Equal((1, "==> 'bootstrap_expect > 0' requires 'server = true'\n"), (run.Exit, run.Error));
+        Assert.Contains("environment variable CONSUL_FAST_SERVER", run.Out, StringComparison.Ordinal);
+        Assert.Contains("b.hcl", run.Out, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("KEY_FILE", Pem, "key_file")]
+    [InlineData("KEY_FILE_FILE", "@/key.pem", "key_file")]
+    [InlineData("CERT_FILE", "-----BEGIN CERTIFICATE----- a -----END CERTIFICATE----- " + Pem, "cert_file")]
+    [InlineData("TLS_HTTPS_KEY_FILE", "LS0tLS1CRUdJTiBQs3cret", "tls.https.key_file")]
+    [InlineData("AUTO_RENEW_ISSUER_FILE", Pem, "auto_renew.issuer_file")]
+    public async Task Private_key_in_place_of_a_path_is_never_printed(string variable, string value, string key)
+    {
+        Write("key.pem", Pem);
+        _variables[$"CONSUL_FAST_{variable}"] = value.Replace("@", _folder, StringComparison.Ordinal);
+        foreach (string flag in (string[])["-validate", "-print-config"])
+        {
+            CliRun run = await RunAgent(flag);
+            Assert.Equal(1, run.Exit);
+            Assert.StartsWith($"==> {key} contains PEM text instead of a path", run.Error, StringComparison.Ordinal);
+            Assert.DoesNotContain("s3cret", run.Out + run.Error, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task Command_does_not_print_a_private_key_in_place_of_a_path()
+    {
+        Write("cert.pem", "");
+        CliRun run = await CliRun.Create(["members", $"-client-cert={_folder}/cert.pem"], new() { ["CONSUL_CLIENT_KEY"] = Pem });
+        Assert.Contains("<PEM text instead of a path>", run.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("s3cret", run.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("CONSUL_ACL_ENABLED", "true")]
+    [InlineData("CONSUL_FAST_ACL_TOKENS_INITIAL_MANAGEMENT", "${TOKEN}")]
+    [InlineData("CONSUL_FAST_RETRY_JOIN", "10.0.0.1 # a server")]
+    public async Task Strict_fails_on_a_near_miss(string variable, string value)
+    {
+        _variables[variable] = value;
+        Assert.Equal(0, (await RunAgent("-validate")).Exit);
+        CliRun run = await RunAgent("-validate", "-strict");
+        Assert.Equal(1, run.Exit);
+        Assert.Contains($"environment variable {variable} is ignored\n", run.Error, StringComparison.Ordinal);
     }
 
     [Theory]

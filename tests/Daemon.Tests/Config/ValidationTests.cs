@@ -118,7 +118,16 @@ public sealed class ValidationTests
     [Fact]
     public void Bootstrap_expect_in_dev_mode_is_rejected() => Assert.Equal(
         "'bootstrap_expect > 0' not allowed in dev mode",
-        Assert.Throws<ConfigException>(() => new ConfigSetup().Load("-dev", "-bootstrap-expect=1")).Message);
+        Assert.Throws<ConfigException>(() => new ConfigSetup().Load("-dev", "-bootstrap-expect=3")).Message);
+
+    [Theory]
+    [InlineData("-dev")]
+    [InlineData("-bootstrap")]
+    public void One_expected_server_conflicts_with_no_other_way_to_start_alone(string flag)
+    {
+        AgentConfig config = new ConfigSetup().Load([.. ConfigSetup.ServerFlags, flag, "-bootstrap-expect=1"]).Config;
+        Assert.Equal((true, 0), (config.Server.Bootstrap, config.Server.BootstrapExpect));
+    }
 
     [Theory]
     [InlineData("bootstrap_expect = 1", "BootstrapExpect is set to 1; this is the same as Bootstrap mode.")]

@@ -33,6 +33,7 @@ internal sealed class ConfigBuilder
     /// <exception cref="ConfigException">The first error found, or all invalid values in one message.</exception>
     public AgentConfig Build(bool definitionsOnly)
     {
+        ConfigValidator.CheckPaths(_merged);
         ApiVersion version = ReadApiVersion();
         var addressBuilder = new AddressBuilder(_reader, _environment.Interfaces);
         PortConfig ports = addressBuilder.BuildPorts(version);

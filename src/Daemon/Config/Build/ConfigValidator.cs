@@ -1,6 +1,8 @@
 using System.Net;
 using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Config.Sources;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Net.Text;
 using Consul.Fast.Storage.State;
 
 namespace Consul.Fast.Daemon.Config.Build;
@@ -58,6 +60,19 @@ internal static class ConfigValidator
         if (reader.Flag("auto_encrypt.tls") && reader.Flag("auto_config.enabled"))
         {
             throw new ConfigException("both auto_encrypt.tls and auto_config.enabled cannot be set to true.");
+        }
+    }
+
+    /// <summary>Rejects PEM text in place of a path. Runs first, because later errors repeat their paths.</summary>
+    /// <param name="prefix">The block's path, with a final dot.</param>
+    public static void CheckPaths(ConfigObject block, string prefix = "")
+    {
+        foreach ((string name, object? value) in block.Pairs)
+        {
+            if (value is ConfigObject inner && name != "node_meta") CheckPaths(inner, $"{prefix}{name}.");
+            if (value is not string text || !ConfigDirectoryPaths.IsPathKey(name) || !PemContent.IsIn(text)) continue;
+            throw new ConfigException(
+                $"{prefix}{name} contains PEM text instead of a path. Set it to the path of the file; its variable needs no second _FILE");
         }
     }
 
@@ -134,6 +149,8 @@ internal static class ConfigValidator
 
         if (server.BootstrapExpect == 0) return;
         if (!server.Enabled) throw new ConfigException("'bootstrap_expect > 0' requires 'server = true'");
+        // One expected server means bootstrap mode, which conflicts with neither.
+        if (server.BootstrapExpect == 1) return;
         if (config.Node.DevMode) throw new ConfigException("'bootstrap_expect > 0' not allowed in dev mode");
         if (server.Bootstrap) throw new ConfigException("'bootstrap_expect > 0' and 'bootstrap = true' are mutually exclusive");
     }

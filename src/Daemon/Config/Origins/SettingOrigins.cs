@@ -12,12 +12,16 @@ internal static class SettingOrigins
     private const string IntroTokenKey = "auto_config.intro_token";
 
     /// <summary>Returns the settings in the order of their keys. A legacy name appears as the key that it stands for.</summary>
-    public static IReadOnlyList<EffectiveSetting> Trace(LoadedConfig loaded)
+    public static IReadOnlyList<EffectiveSetting> Trace(LoadedConfig loaded) => Trace(loaded.Source, loaded.Layers, loaded.Environment);
+
+    /// <inheritdoc cref="Trace(LoadedConfig)"/>
+    public static IReadOnlyList<EffectiveSetting> Trace(
+        ConfigObject merged, IReadOnlyList<ConfigLayer> layers, ConfigEnvironment environment)
     {
-        ILookup<string, SourcedValue> candidates = loaded.Layers.SelectMany(FindCandidates)
+        ILookup<string, SourcedValue> candidates = layers.SelectMany(FindCandidates)
             .ToLookup(static each => each.Key, static each => each.Value);
         List<EffectiveSetting> settings = [];
-        foreach (IGrouping<string, Leaf> leaves in Flatten(loaded.Source).GroupBy(static leaf => leaf.Key))
+        foreach (IGrouping<string, Leaf> leaves in Flatten(merged).GroupBy(static leaf => leaf.Key))
         {
             List<SourcedValue> values = [.. candidates[leaves.Key]];
             Leaf effective = leaves.MinBy(static leaf => leaf.Node.Key.LegacyOf is not null)!;
@@ -34,7 +38,7 @@ internal static class SettingOrigins
             settings.Add(new(leaves.Key, winner, values));
         }
 
-        if (loaded.Environment.IntroToken is { Length: > 0 } token)
+        if (environment.IntroToken is { Length: > 0 } token)
         {
             var leaf = new Leaf(IntroTokenKey, SchemaNode.Root.PathTo(IntroTokenKey)[^1], token);
             string origin = EnvironmentSource.Describe(ConfigEnvironment.IntroTokenVariable);

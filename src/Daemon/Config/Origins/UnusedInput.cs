@@ -33,7 +33,8 @@ internal static class UnusedInput
     public static IEnumerable<string> Describe(AgentConfig config) =>
         config.IgnoredSources.Concat(config.WithoutEffect.Select(static key => $"key {key}")).Select(static name => $"{name} is ignored");
 
-    private static IEnumerable<string> GetStrings(object? value) => value switch
+    /// <summary>Returns all strings within a decoded value.</summary>
+    public static IEnumerable<string> GetStrings(object? value) => value switch
     {
         string text => [text],
         List<object?> items => items.SelectMany(GetStrings),

@@ -1,11 +1,12 @@
 using Consul.Fast.Daemon.Config.Sources;
 using Consul.Fast.Daemon.Text;
+using Consul.Fast.Net.Text;
 
 namespace Consul.Fast.Daemon.Config.Schema;
 
 /// <summary>
-/// Finds the secrets in decoded settings: the values of secret keys, headers and free-form fields with the name of a credential, and the
-/// credentials in URLs and cloud auto-join entries.
+/// Finds the secrets in decoded settings: the values of secret keys, headers and free-form fields with the name of a credential, private
+/// keys, and the credentials in URLs and cloud auto-join entries.
 /// </summary>
 internal static class SettingSecrets
 {
@@ -15,6 +16,7 @@ internal static class SettingSecrets
     public static object? Hide(object? value, SchemaNode node) => value switch
     {
         string { Length: > 0 } when node.IsSecret => Secrets.Hidden,
+        string text when PemContent.MayHavePrivateKey(text) => Secrets.Hidden,
         string text => Secrets.Redact(node.Key.IsWordList ? Secrets.RedactJoinAddress(text) : text),
         List<object?> items => items.ConvertAll(item => Hide(item, node)),
         ConfigObject block when node.Key.Type is KeyType.Block or KeyType.BlockList => HideInBlock(block, node),

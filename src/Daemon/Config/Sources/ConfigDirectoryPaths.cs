@@ -21,6 +21,6 @@ internal static class ConfigDirectoryPaths
         }
     }
 
-    private static bool IsPathKey(string key) =>
+    public static bool IsPathKey(string key) =>
         key == "restore" || Array.Exists(s_pathKeySuffixes, suffix => key.EndsWith(suffix, StringComparison.Ordinal));
 }

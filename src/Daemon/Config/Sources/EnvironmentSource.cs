@@ -32,9 +32,6 @@ internal sealed class EnvironmentSource(IReadOnlyDictionary<string, string> vari
     /// <summary>Common names of a deployment's own variables, which resemble a setting only by chance.</summary>
     private static readonly string[] s_commonNames = ["BIN", "MODE", "REPO", "UID"];
 
-    /// <summary>The first words of the security settings. A mistake in those must be reported, however far it is from a name.</summary>
-    private static readonly string[] s_securityWords = ["ACL", "ENCRYPT", "TLS", "VERIFY"];
-
     /// <summary>The variables that <see cref="Read"/> has ignored, although they were probably meant for the agent.</summary>
     public List<string> Ignored { get; } = [];
 
@@ -55,13 +52,17 @@ internal sealed class EnvironmentSource(IReadOnlyDictionary<string, string> vari
     /// <summary>Names a variable as the origin of a setting.</summary>
     public static string Describe(string variable) => $"environment variable {variable}";
 
-    /// <summary>Returns whether a variable has the prefix, but neither names nor resembles a setting.</summary>
+    /// <summary>
+    /// Returns whether a variable may belong to another program: it has the prefix, but neither names nor resembles a setting, or it names
+    /// a setting without <c>FAST_</c>. A mistake in a security setting never counts as unrelated.
+    /// </summary>
     public static bool IsUnrelated(string variable)
     {
-        if (!variable.StartsWith(Prefix, StringComparison.Ordinal)) return false;
+        if (!variable.StartsWith(Prefix, StringComparison.Ordinal))
+            return VariableNames.ResolveWithoutFast(variable) is { ConcernsSecurity: false };
         string name = variable[Prefix.Length..];
         if (s_commonNames.Contains(name)) return true;
-        if (name.Contains(VariableNames.Separator, StringComparison.Ordinal) || s_securityWords.Contains(name.Split('_')[0])) return false;
+        if (name.Contains(VariableNames.Separator, StringComparison.Ordinal) || VariableNames.HasSecurityWord(name)) return false;
         string stem = name.EndsWith(VariableNames.FileSuffix, StringComparison.Ordinal) ? name[..^VariableNames.FileSuffix.Length] : name;
         return VariableNames.Resolve(name) is null && (Suggest(name) ?? Suggest(stem)) is null;
     }

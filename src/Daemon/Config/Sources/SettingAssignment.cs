@@ -7,9 +7,19 @@ namespace Consul.Fast.Daemon.Config.Sources;
 /// <param name="Values">The value within its enclosing blocks, as <see cref="SourceDecoder.DecodeKeys"/> returns it.</param>
 internal sealed record SettingAssignment(string Origin, SettingPath Path, ConfigObject Values)
 {
+    /// <summary>The part of the text that has no effect, if any.</summary>
+    public NearMiss? NearMiss { get; private init; }
+
     /// <exception cref="ConfigException">The text is invalid for the setting.</exception>
     public static SettingAssignment Parse(string origin, SettingPath path, string text, bool isFromFile = false)
     {
+        // The words of a comment would become items. In other values, a # may be intended.
+        if (path.Node.Key.IsWordList && SettingText.RemoveComments(text) is var items && items != text)
+        {
+            var comment = new NearMiss($"comment in {origin}", "remove it, or move it to a line of its own in the env file");
+            return Parse(origin, path, SettingText.Unwrap(items.Trim()), isFromFile) with { NearMiss = comment };
+        }
+
         try
         {
             object? value = SettingText.Parse(text, path, isFromFile);
@@ -34,7 +44,11 @@ internal sealed record SettingAssignment(string Origin, SettingPath Path, Config
         try
         {
             var path = SettingPath.Parse(key);
-            return SettingText.Unwrap(text) is { Length: > 0 } value ? Parse(origin, path, value) : null;
+            if (SettingText.Unwrap(text) is not { Length: > 0 } value) return null;
+            bool isQuoted = value[0] != text[0];
+            NearMiss? further = isQuoted ? null : CommaSeparatedSettings.Check(origin, path, value);
+            SettingAssignment assignment = Parse(origin, path, value);
+            return further is null ? assignment : assignment with { NearMiss = further };
         }
         catch (FormatException ex)
         {

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Text;
+using System.Text.RegularExpressions;
 using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Daemon.Config.Schema;
 using Consul.Fast.Daemon.Text;
@@ -12,7 +13,7 @@ namespace Consul.Fast.Daemon.Config.Sources;
 /// The value syntax of variables and <c>-set</c>. Lists are comma-separated, and string maps are <c>key:value,key:value</c>. Lists, maps
 /// and blocks may be JSON.
 /// </summary>
-internal static class SettingText
+internal static partial class SettingText
 {
     /// <summary>Removes the line ending and the enclosing quotes that some readers of env files leave in a value.</summary>
     public static string Unwrap(string text)
@@ -20,6 +21,9 @@ internal static class SettingText
         text = text.TrimEnd('\r', '\n');
         return text is [('"' or '\'') and var quote, _, ..] && text.IndexOf(quote, 1) == text.Length - 1 ? text[1..^1] : text;
     }
+
+    /// <summary>Removes the comments that some readers of env files leave in a value. One starts with a word's <c>#</c>.</summary>
+    public static string RemoveComments(string text) => QuotedOrComment().Replace(text, "${quoted}");
 
     public static string[] SplitList(string text) =>
         text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
@@ -61,7 +65,7 @@ internal static class SettingText
         isFromFile ? "invalid value in the file" : $"invalid value \"{text}\"";
 
     /// <summary>An address template and an IPv6 address with a port start like JSON.</summary>
-    private static bool IsJson(string text) => text switch
+    public static bool IsJson(string text) => text switch
     {
         ['{', '{', ..] => false,
         ['[', .. var rest] => !(rest.Split(']')[0] is var host && host.Contains(':', StringComparison.Ordinal)
@@ -85,4 +89,7 @@ internal static class SettingText
         return JsonText.TryParse(wrapped, finalCommas: false, out ConfigObject root, out string error)
             ? root["value"] : throw new FormatException(error);
     }
+
+    [GeneratedRegex("""(?<quoted>"(?:[^"\\]|\\.)*"|'[^']*')|(?<=^|\s)#.*""")]
+    private static partial Regex QuotedOrComment();
 }

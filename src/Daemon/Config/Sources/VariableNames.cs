@@ -25,6 +25,14 @@ internal static class VariableNames
 
     public const string Separator = "__";
 
+    /// <summary>The start of the variables that commands read, which is easily mistaken for the agent's prefix.</summary>
+    public const string ConsulPrefix = "CONSUL_";
+
+    private static readonly string[] s_securityWords = ["ACL", "ENCRYPT", "TLS", "VERIFY"];
+
+    /// <summary>Returns whether a name starts like a security setting.</summary>
+    public static bool HasSecurityWord(string name) => s_securityWords.Contains(name.Split('_')[0]);
+
     /// <summary>Converts the name of a flag or of a key to its form in a variable.</summary>
     public static string Format(string name) => name.ToUpperInvariant().Replace('-', '_').Replace('.', '_');
 
@@ -37,6 +45,10 @@ internal static class VariableNames
         return name.EndsWith(FileSuffix, StringComparison.Ordinal) && FindSetting(name[..^FileSuffix.Length]) is { } inFile
             ? inFile with { IsFile = true } : null;
     }
+
+    /// <summary>Returns the setting that a whole variable name would have with <c>FAST_</c> after <c>CONSUL_</c>, or null.</summary>
+    public static SettingPath? ResolveWithoutFast(string variable) =>
+        variable.StartsWith(ConsulPrefix, StringComparison.Ordinal) ? Resolve(variable[ConsulPrefix.Length..])?.Path : null;
 
     /// <summary>Returns the name that was probably meant, or null.</summary>
     /// <param name="others">Valid names that are not in the key and flag tables.</param>
