@@ -36,6 +36,7 @@ public sealed class TextFileTests
         ["src/Daemon/Cli/Kv/KvPutCommand.cs"] = Raw,
         ["src/Daemon/Cli/Migrate/ConsulData.cs"] = Raw,
         ["src/Daemon/Cli/Snapshot/"] = Raw,
+        ["src/Daemon/Cli/Systemd/ServiceInstallation.cs"] = Raw,
         ["src/Daemon/Host/ConfigWatch.cs"] = "hashes the bytes to detect changes",
         ["src/Net/Tls/PemFiles.cs"] = "hashes the bytes to detect changes",
 

@@ -5,7 +5,7 @@ internal static class CommandTopics
 {
     public static IReadOnlyList<(string Title, string[] Commands)> All { get; } =
     [
-        ("Get started", ["agent", "init", "doctor", "demo"]),
+        ("Get started", ["agent", "init", "doctor", "demo", "systemd", "example"]),
         ("Services and health checks", ["catalog", "checks", "maint", "services"]),
         ("Keys, locks and events", ["event", "exec", "kv", "lock", "watch"]),
         ("Service mesh", ["config", "connect", "intention", "peering"]),

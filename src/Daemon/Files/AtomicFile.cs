@@ -58,8 +58,9 @@ internal sealed class AtomicFile : IDisposable
     }
 
     /// <summary>Lets all users read the new file.</summary>
-    public void MakePublic() =>
-        PlatformFiles.SetMode(_temporary, PlatformFiles.PrivateFile | UnixFileMode.GroupRead | UnixFileMode.OtherRead);
+    public void MakePublic() => SetMode(PlatformFiles.PrivateFile | UnixFileMode.GroupRead | UnixFileMode.OtherRead);
+
+    public void SetMode(UnixFileMode mode) => PlatformFiles.SetMode(_temporary, mode);
 
     /// <summary>Renames the new file over the old one. The rename is not synced: a power failure may undo it.</summary>
     public void Replace()

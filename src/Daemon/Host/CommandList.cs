@@ -20,6 +20,7 @@ using Consul.Fast.Daemon.Cli.Operator;
 using Consul.Fast.Daemon.Cli.Peering;
 using Consul.Fast.Daemon.Cli.Services;
 using Consul.Fast.Daemon.Cli.Snapshot;
+using Consul.Fast.Daemon.Cli.Systemd;
 using Consul.Fast.Daemon.Cli.Troubleshoot;
 using Consul.Fast.Daemon.Watch;
 
@@ -42,6 +43,7 @@ internal static class CommandList
         .. DemoControlCommand.CreateAll(),
         new DoctorCommand(),
         new EventCommand(),
+        new ExampleCommand(),
         new ExecCommand(),
         new ForceLeaveCommand(),
         new InfoCommand(),
@@ -80,12 +82,9 @@ internal static class CommandList
         new ReloadCommand(),
         new RttCommand(),
         .. Services(),
-        Group("snapshot", "Backs up, examines and restores the cluster's state", "A snapshot is a file with the whole replicated state."),
-        new SnapshotDecodeCommand(),
-        new SnapshotInspectCommand(),
-        new SnapshotRestoreCommand(),
-        new SnapshotSaveCommand(),
-        new SnapshotVerifyCommand(),
+        .. Snapshots(),
+        Group("systemd", "Installs the agent as a systemd service", "The binary alone can install the service of the Debian package."),
+        new SystemdInstallCommand(Environment.ProcessPath ?? ""),
         Group("tls", "Creates the certificates that secure agents", "These commands work on local files, and need no agent."),
         Group("tls ca", "Creates a CA for agent certificates", "The CA signs the certificates with which agents verify each other."),
         new TlsCaCreateCommand(),
@@ -159,6 +158,16 @@ internal static class CommandList
         new ServicesExportCommand(),
         new ServicesExportedServicesCommand(),
         new ServicesRegisterCommand(),
+    ];
+
+    private static IReadOnlyList<ICommand> Snapshots() =>
+    [
+        Group("snapshot", "Backs up, examines and restores the cluster's state", "A snapshot is a file with the whole replicated state."),
+        new SnapshotDecodeCommand(),
+        new SnapshotInspectCommand(),
+        new SnapshotRestoreCommand(),
+        new SnapshotSaveCommand(),
+        new SnapshotVerifyCommand(),
     ];
 
     private static IReadOnlyList<ICommand> Records() =>

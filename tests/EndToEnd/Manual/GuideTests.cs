@@ -75,7 +75,7 @@ public sealed class GuideTests(ITestOutputHelper log)
     [GuideFact]
     public async Task Steps_run_unprivileged_and_fail_on_errors_and_wrong_output()
     {
-        await using SimulatedNetwork network = await SimulatedNetwork.StartAsync();
+        await using SimulatedNetwork network = await SimulatedNetwork.StartAsync(hasPackage: true);
         Task<string?> RunAsync(string markdown) => RunStepAsync(network, Guide.Parse("page.md", markdown).Single(), "admin");
 
         Assert.Null(await RunAsync("```sh\nexport name=$(id -un)\n```\n"));
@@ -97,7 +97,8 @@ public sealed class GuideTests(ITestOutputHelper log)
     private async Task<string?> RunGuidesAsync(string[] pages, string consul = "")
     {
         var elapsed = Stopwatch.StartNew();
-        await using SimulatedNetwork network = await SimulatedNetwork.StartAsync(consul);
+        bool deploysBinary = Expand(pages).Contains(s_sequence[0]);
+        await using SimulatedNetwork network = await SimulatedNetwork.StartAsync(hasPackage: !deploysBinary, consul);
         foreach (string page in Expand(pages))
         {
             IEnumerable<GuideStep> steps = Guide.ReadSteps(page);

@@ -16,13 +16,15 @@ internal sealed class SimulatedNetwork : IAsyncDisposable
 
     private SimulatedNetwork(Process network) => _network = network;
 
+    /// <param name="hasPackage">Whether the hosts have the Debian package and the examples, or only the binary.</param>
     /// <param name="consul">A Consul binary to install as <c>consul</c> on each host, or empty.</param>
-    public static async Task<SimulatedNetwork> StartAsync(string consul = "")
+    public static async Task<SimulatedNetwork> StartAsync(bool hasPackage, string consul = "")
     {
         string root = Checkout.Root();
         string script = Path.Combine(root, "tests", "EndToEnd", "Manual", "Scripts", "network");
+        string software = hasPackage ? "package" : "binary";
         var network = new SimulatedNetwork(
-            Start("unshare", ["--pid", "--fork", "--mount-proc", "--net", "bash", script, root, ProgramFile.FullPath, consul]));
+            Start("unshare", ["--pid", "--fork", "--mount-proc", "--net", "bash", script, root, ProgramFile.FullPath, software, consul]));
         if (await network._network.StandardOutput.ReadLineAsync() == "ready") return network;
         string error = await network._network.StandardError.ReadToEndAsync();
         await network.DisposeAsync();

@@ -103,6 +103,8 @@ internal abstract class HostFilesCommand : ClusterDirectoryCommand
         }
         else
         {
+            output.WriteLine("Unless a host has the Debian package, copy this binary to it, and install the service:");
+            output.WriteLine("    sudo ./consul-fast systemd install");
             output.WriteLine("Copy each directory to its host. There, install it and start the agent:");
             output.WriteLine(ShellText.Command($"    sudo cp -r {hosts[0].Name}/. /etc/consul.d/"));
             output.WriteLine("    sudo chown -R consul-fast: /etc/consul.d");
