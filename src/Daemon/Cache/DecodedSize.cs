@@ -1,4 +1,3 @@
-using System.Buffers;
 using Consul.Fast.Net.Buffers;
 using Consul.Fast.Net.MsgPack;
 
@@ -18,10 +17,12 @@ internal static class DecodedSize
 
     public static long Estimate<T>(RpcEncoder<T> write, T value)
     {
-        using var encoded = new Encoded();
+        var encoded = new PooledBuffer();
         write(new MsgPackWriter(encoded), value);
-        var reader = new MsgPackReader(encoded.Bytes);
-        return ReadValue(ref reader);
+        var reader = new MsgPackReader(encoded.WrittenSpan);
+        long bytes = ReadValue(ref reader);
+        encoded.Clear();
+        return bytes;
     }
 
     private static long ReadValue(ref MsgPackReader reader)
@@ -56,34 +57,5 @@ internal static class DecodedSize
         }
 
         return hasOnlyStrings ? keys + values : values;
-    }
-
-    /// <summary>Collects the encoding in one rented array.</summary>
-    private sealed class Encoded : IBufferWriter<byte>, IDisposable
-    {
-        private byte[] _array = BufferPool.Shared.Rent(4096);
-        private int _length;
-
-        public ReadOnlySpan<byte> Bytes => _array.AsSpan(0, _length);
-
-        public void Advance(int count) => _length += count;
-
-        public Memory<byte> GetMemory(int sizeHint = 0)
-        {
-            int needed = _length + Math.Max(sizeHint, 1);
-            if (needed > _array.Length)
-            {
-                byte[] larger = BufferPool.Shared.Rent(needed);
-                Bytes.CopyTo(larger);
-                BufferPool.Shared.Return(_array);
-                _array = larger;
-            }
-
-            return _array.AsMemory(_length);
-        }
-
-        public Span<byte> GetSpan(int sizeHint = 0) => GetMemory(sizeHint).Span;
-
-        public void Dispose() => BufferPool.Shared.Return(_array);
     }
 }

@@ -2,6 +2,7 @@ using System.IO.Compression;
 using System.Text.Json;
 using Consul.Fast.Daemon.Http;
 using Consul.Fast.Daemon.Http.Routing;
+using Consul.Fast.Net.Buffers;
 using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Daemon.Tests.Http;

@@ -1,4 +1,5 @@
 using System.IO.Compression;
+using Consul.Fast.Net.Buffers;
 using Consul.Fast.Net.Platform;
 using Consul.Fast.Net.Transport;
 

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text.Json;
 using Consul.Fast.Daemon.Json;
+using Consul.Fast.Net.Buffers;
 
 namespace Consul.Fast.Daemon.Http;
 

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Consul.Fast.Net.Buffers;
 using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Daemon.Http;

@@ -1,5 +1,6 @@
 using System.Buffers;
 using Consul.Fast.Daemon.Http.Routing;
+using Consul.Fast.Net.Buffers;
 
 namespace Consul.Fast.Daemon.Http.Direct;
 

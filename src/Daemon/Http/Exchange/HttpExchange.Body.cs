@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using Consul.Fast.Net.Buffers;
 using Consul.Fast.Net.Transport;
 using Microsoft.AspNetCore.Http;
 

@@ -6,6 +6,7 @@ using System.Text.Json;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Http.Direct;
 using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Net.Buffers;
 using Consul.Fast.Net.Transport;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;

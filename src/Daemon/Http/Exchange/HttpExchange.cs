@@ -5,6 +5,7 @@ using System.Text;
 using Consul.Fast.Daemon.Http.Direct;
 using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Net.Buffers;
 using Consul.Fast.Net.Text;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;

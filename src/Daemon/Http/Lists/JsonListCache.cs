@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Net.Buffers;
 using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Daemon.Http;

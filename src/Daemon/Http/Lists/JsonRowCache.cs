@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using Consul.Fast.Net.Buffers;
 
 namespace Consul.Fast.Daemon.Http;
 

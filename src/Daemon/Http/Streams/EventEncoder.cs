@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using System.Text.Json;
 using Consul.Fast.Daemon.Cache;
+using Consul.Fast.Net.Buffers;
 
 namespace Consul.Fast.Daemon.Http.Streams;
 

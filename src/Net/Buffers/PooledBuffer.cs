@@ -1,10 +1,9 @@
 using System.Buffers;
-using Consul.Fast.Net.Buffers;
 
-namespace Consul.Fast.Daemon.Http;
+namespace Consul.Fast.Net.Buffers;
 
 /// <summary>A growable byte buffer that rents from the shared pool only while it holds data. Single owner; not thread safe.</summary>
-internal sealed class PooledBuffer : IBufferWriter<byte>
+public sealed class PooledBuffer : IBufferWriter<byte>
 {
     private const int FirstSize = 4096;
 
@@ -63,4 +62,4 @@ internal sealed class PooledBuffer : IBufferWriter<byte>
 }
 
 /// <summary>Aborts a writer that exceeds <see cref="PooledBuffer.Limit"/>.</summary>
-internal sealed class BufferLimitException : Exception;
+public sealed class BufferLimitException : Exception;
