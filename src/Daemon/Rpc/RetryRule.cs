@@ -31,7 +31,7 @@ internal static class RetryRule
     public static bool IsServerFailure(RpcOutcome outcome, string error) =>
         outcome != RpcOutcome.Rejected || IsServerSpecific(error) || IsLeaderChange(error) || IsUnforwarded(error)
         || RpcErrors.IsNoPathToDatacenter(error) || RpcErrors.IsRetryElsewhere(error) || RpcErrors.IsUnknownMethod(error)
-        || error.EndsWith(RpcErrors.LeaderNotTracked, StringComparison.Ordinal);
+        || RpcErrors.IsLeaderNotTracked(error);
 
     /// <summary>Returns whether a server could not reach the next hop, so that the RPC has run nowhere.</summary>
     public static bool IsUnforwarded(string error) =>

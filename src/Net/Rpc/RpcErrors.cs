@@ -120,6 +120,8 @@ public static class RpcErrors
     /// <summary>Whether the error is one that every agent gets until its cluster has formed.</summary>
     public static bool IsNoCluster(string error) => IsNoLeader(error) || error.Contains(NoServers, StringComparison.Ordinal);
 
+    public static bool IsLeaderNotTracked(string error) => error.EndsWith(LeaderNotTracked, StringComparison.Ordinal);
+
     public static bool IsNoPathToDatacenter(string error) => error.Contains(NoPathToDatacenter, StringComparison.Ordinal);
 
     public static bool IsClientOverload(string error) => error.EndsWith(ClientOverload, StringComparison.Ordinal);

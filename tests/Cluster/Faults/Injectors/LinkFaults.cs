@@ -127,6 +127,9 @@ internal sealed class StartBeforeNetwork : Fault
     /// <summary>Longer than the one attempt that the pool makes with each member of its snapshot.</summary>
     private const int DownSeconds = 60;
 
+    /// <summary>An agent that has missed the gossip about a member learns of it in a state exchange, every 30 s with a random peer.</summary>
+    private const int FindSeconds = 90;
+
     public override async Task InjectAsync(Round round, Random random)
     {
         ClusterAgent[] agents = [.. round.Deployment.Servers, .. round.Deployment.Clients];
@@ -147,7 +150,7 @@ internal sealed class StartBeforeNetwork : Fault
                 async () => await round.Api.SendAsync(agent, ApiRequest.Get("agent/members")) is { IsOk: true } members
                     && members.Json.GetArrayLength() == agents.Length,
                 $"{agent.Name} finds its former members",
-                seconds: 20);
+                FindSeconds);
         }
     }
 }
