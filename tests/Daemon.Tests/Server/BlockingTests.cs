@@ -131,7 +131,7 @@ public sealed class BlockingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Consistent_blocking_query_fails_when_leadership_is_lost()
+    public async Task Consistent_blocking_query_fails_when_leadership_is_lost_and_no_leader_follows()
     {
         await _server.PutAsync("/v1/kv/strict", "1");
         ulong index = (await _server.GetAsync("/v1/kv/strict")).Index;
@@ -140,7 +140,7 @@ public sealed class BlockingTests : IAsyncLifetime
         _server.Raft.VerifyError = "node is not the leader";
         await _server.PutAsync("/v1/kv/strict", "2");
         Reply failed = await watch.WaitAsync(Until.Deadline);
-        Assert.Equal((500, "node is not the leader"), (failed.Status, failed.Body));
+        Assert.Equal((500, "No cluster leader"), (failed.Status, failed.Body));
     }
 
     [Fact]
