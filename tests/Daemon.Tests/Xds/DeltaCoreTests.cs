@@ -74,6 +74,17 @@ public sealed class DeltaCoreTests
     }
 
     [Fact]
+    public void Cluster_that_is_withdrawn_in_flight_gets_an_empty_assignment()
+    {
+        Start("a1", "a1", "l1");
+        Assert.Equal("C b1", Update("a1 b1", "a1", "l1"));
+        Assert.Equal("", Update("a1 c1", "a1 c1", "l1"));
+        Assert.Equal("E \n\u0001b", Request(E, "b"));
+        Assert.Equal("", Ack(E));
+        Assert.Equal("C c1", Ack(C));
+    }
+
+    [Fact]
     public void Partial_snapshot_removes_nothing()
     {
         Start("a1", "a1", "l1 m1");

@@ -27,6 +27,9 @@ internal sealed partial class ModelEnvoy
     /// <summary>The text that makes a resource invalid.</summary>
     public string RejectedText { get; set; } = Invalid;
 
+    /// <summary>The explanation of a rejection, unless <see cref="NamedFile"/> applies.</summary>
+    public string Error { get; set; } = Invalid;
+
     /// <summary>A file that the error names if a rejected response refers to it, or null.</summary>
     public string? NamedFile { get; set; }
 
@@ -84,7 +87,7 @@ internal sealed partial class ModelEnvoy
         XdsResource[] valid = RejectsListeners && type == ResourceType.Listener ? []
             : [.. response.Resources.Where(resource => !GetText(resource).Contains(RejectedText, StringComparison.Ordinal))];
         if (valid.Length < response.Resources.Count)
-            reply.Error = NamedFile is { } file && response.Resources.Any(each => GetText(each).Contains(file)) ? $"Invalid path: {file}" : Invalid;
+            reply.Error = NamedFile is { } file && response.Resources.Any(each => GetText(each).Contains(file)) ? $"Invalid path: {file}" : Error;
         if (valid.Length == response.Resources.Count || type == ResourceType.Cluster || type == ResourceType.Listener)
             Apply(response with { Resources = valid });
 

@@ -21,9 +21,11 @@ internal sealed class ListenerAccess(IReadOnlyDictionary<string, ChainAccess> ch
 
     public AccessDigest Digest => field ??= AccessDigest.Parse(Text)!;
 
+    /// <summary>The JWT providers of the chains that the listener contains. A provider may occur more than once.</summary>
+    public IEnumerable<JwtProviderConfigEntry> Providers => WithoutPending().Chains.Values.SelectMany(static chain => chain.Providers);
+
     /// <summary>The files on the proxy's host from which the listener reads the keys of JWT providers.</summary>
-    public IEnumerable<string> KeyFiles => WithoutPending().Chains.Values.SelectMany(static chain => chain.Providers)
-        .Select(ChainAccess.GetKeyFile).Where(static file => file.Length > 0).Distinct();
+    public IEnumerable<string> KeyFiles => Providers.Select(ChainAccess.GetKeyFile).Where(static file => file.Length > 0).Distinct();
 
     /// <summary>Returns only the chains that the listener contains.</summary>
     public ListenerAccess WithoutPending() =>

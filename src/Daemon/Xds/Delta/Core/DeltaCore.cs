@@ -141,7 +141,7 @@ internal sealed class DeltaCore
     /// </summary>
     private DeltaResponse? SendBackends() =>
         Send(_clusters, upserts: true, removals: false) ?? Send(_endpoints, upserts: true, removals: false)
-        ?? Send(_endpoints, _endpoints.FindPlaceholders(_clusters.Resources, CreateEmptyAssignment));
+        ?? Send(_endpoints, _endpoints.FindPlaceholders(_clusters, CreateEmptyAssignment));
 
     /// <summary>
     /// Updates or removes a listener that enforces intentions, without waiting for an upstream. An update has its own response, so that a

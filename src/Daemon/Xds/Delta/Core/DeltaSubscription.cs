@@ -134,14 +134,15 @@ internal sealed class DeltaSubscription(ResourceType type, bool trustsReportedVe
     /// Returns placeholders for the needed resources that do not exist, or null. A placeholder never replaces a real resource that the
     /// client holds. Call only after all upserts have been sent.
     /// </summary>
-    /// <param name="parents">The resources whose children are needed.</param>
-    public DeltaChanges? FindPlaceholders(ResourceSet parents, Func<string, XdsResource> create)
+    /// <param name="parents">Its resources need their children, as do those in flight, even if they no longer exist.</param>
+    public DeltaChanges? FindPlaceholders(DeltaSubscription parents, Func<string, XdsResource> create)
     {
         if (InFlight is not null || !_mayNeedPlaceholders) return null;
         _mayNeedPlaceholders = false;
+        IEnumerable<XdsResource> needing = parents.Resources.Items.Concat(parents.InFlight?.Resources ?? []);
         List<XdsResource> missing =
         [
-            .. from name in parents.Items.SelectMany(static parent => parent.Children).Distinct()
+            .. from name in needing.SelectMany(static parent => parent.Children).Distinct()
                let held = FindHeldVersion(name)
                where _names.Contains(name) && (held is null || (held == Forgotten && _placeholders.Contains(name)))
                select create(name),

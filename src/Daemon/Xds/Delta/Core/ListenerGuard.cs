@@ -153,6 +153,7 @@ internal sealed class ListenerGuard(DeltaSubscription subscription, IntentionRol
     private ListenerAction Decide(Entry entry, HeldVersion? held)
     {
         (string name, ListenerAccess? access) = (entry.Listener.Name, entry.Listener.Access);
+        if (access is not null) held?.AssumeAccess(access);
         if (_withheld.Items.Contains(entry.Listener))
         {
             if (held is null || !MayAdmitDenied(held, access!)) return ListenerAction.Keep;
@@ -165,7 +166,7 @@ internal sealed class ListenerGuard(DeltaSubscription subscription, IntentionRol
 
         if (access is { Pending.Count: > 0 } && held is not null)
         {
-            bool isOutdated = MayAdmitDenied(held, access), losesServices = held.Digest?.ServesAny(access.Pending) ?? true;
+            bool isOutdated = MayAdmitDenied(held, access), losesServices = held.MayServeAny(access.Pending);
             if (losesServices && !isOutdated) return ListenerAction.Keep;
             if (losesServices)
                 Warn(entry, $"sending the listener {name} without the services that lack a certificate, to apply a possible deny");
@@ -201,14 +202,16 @@ internal sealed class ListenerGuard(DeltaSubscription subscription, IntentionRol
             || (roots.FindHeldVersion(DynamicUpdates.RootsSecret) is { } version && new HeldVersion(version).MayAdmitDenied(access))));
 
     /// <summary>Returns the rejected attempt without the most likely cause of the error, or null if nothing more can be omitted.</summary>
-    /// <param name="reason">Envoy's explanation, which may name a file.</param>
+    /// <param name="reason">Envoy's explanation, which may name a missing file, or the provider of a damaged one.</param>
     /// <param name="mustReplace">Whether even the keys that the client has already loaded may be omitted.</param>
     private XdsResource? Reduce(Entry entry, string reason, AccessDigest? held, bool mustReplace)
     {
         XdsResource rejected = entry.Attempt;
         string[] files = [.. rejected.Access?.KeyFiles ?? []];
         string[] added = [.. files.Where(file => held?.UsesKeyFile(file) != true)];
-        string? named = files.Where(file => reason.Contains(file, StringComparison.Ordinal)).MaxBy(static file => file.Length);
+        string? named = files.Where(file => reason.Contains(file, StringComparison.Ordinal)).MaxBy(static file => file.Length)
+            ?? rejected.Access?.Providers.Where(provider => reason.Contains($"Provider '{provider.Name}' in", StringComparison.Ordinal))
+                .Select(ChainAccess.GetKeyFile).FirstOrDefault(static file => file.Length > 0);
         if (named is null && rejected.Alternative is { } withoutLogs)
         {
             Warn(entry, $"sending the listener {rejected.Name} without access logs, because the client rejects it");
