@@ -105,6 +105,22 @@ public sealed class IngressGatewayTests() : GatewayFixture(ServiceKinds.IngressG
         Assert.Equal([Tcp], Names(ResourceType.Listener));
     }
 
+    [Theory]
+    [InlineData("/%7Eann/%7e%41", "/~ann/~A")]
+    [InlineData("/a|b/é", "/a%7Cb/%C3%A9")]
+    [InlineData("/a%2Fb%7c%zz%7", "/a%2Fb%7c%zz%7")]
+    [InlineData("/|?q=|%7E", "/%7C?q=|%7E")]
+    public void Route_matches_the_normalized_path(string prefix, string expected)
+    {
+        Write(""" "Listeners":[{"Port":80,"Protocol":"http","Services":[{"Name":"web"}]}] """);
+        Snapshot.Write($$"""{"Kind":"service-router","Name":"web","Routes":[{"Match":{"HTTP":{"PathPrefix":"{{prefix}}"} } }]}""");
+        Assert.Equal(expected, FindPrefix());
+        Snapshot.Write("""{"Kind":"mesh","HTTP":{"Incoming":{"RequestNormalization":{"InsecureDisablePathNormalization":true}}}}""");
+        Assert.Equal(prefix, FindPrefix());
+
+        string? FindPrefix() => (string?)Assert.Single(VirtualHosts("80"))!["routes"]![0]!["match"]!["prefix"];
+    }
+
     [Fact]
     public void Links_without_their_entry_have_no_listener()
     {

@@ -123,9 +123,10 @@ internal static class RecordedResources
         string prefix = (string)manager["stat_prefix"]!;
         manager["upgrade_configs"] = new JsonArray(new JsonObject { ["upgrade_type"] = "websocket" });
 
-        // Destinations are routed by host, not by path.
-        if (HasFilter("rbac") || HasUpstreamRoutes(manager) || (manager.ContainsKey("rds") && prefix.Split('.') is not ["upstream", "destination", ..]))
-            manager["normalize_path"] = true;
+        // The filter chains of upstreams and of a terminating gateway normalize only for a path in an intention.
+        bool normalizes = prefix.StartsWith("upstream", StringComparison.Ordinal)
+            ? manager.ToJsonString().Contains("url_path", StringComparison.Ordinal) : HasFilter("rbac") || manager.ContainsKey("rds");
+        if (normalizes) manager["normalize_path"] = true;
         if (HasUpstreamRoutes(manager) && manager.Remove("route_config", out JsonNode? routes))
         {
             var source = new JsonObject { ["ads"] = new JsonObject(), ["resource_api_version"] = "V3" };

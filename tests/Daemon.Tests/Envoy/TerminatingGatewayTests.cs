@@ -90,6 +90,35 @@ public sealed class TerminatingGatewayTests() : GatewayFixture(ServiceKinds.Term
     }
 
     [Theory]
+    [InlineData("""{"Methods":["GET"]}""", false, false)]
+    [InlineData("""{"PathPrefix":"/"}""", false, false)]
+    [InlineData("""{"Header":[{"Name":"x-role","Exact":"guest"}]}""", false, true)]
+    [InlineData("""{"Header":[{"Name":":Path","Prefix":"/admin"}]}""", true, true)]
+    [InlineData("""{"PathExact":"/"}""", true, true)]
+    [InlineData("""{"PathPrefix":"/admin"}""", true, true)]
+    [InlineData("""{"PathRegex":"/admin.*"}""", true, true)]
+    public void Requests_change_only_where_a_permission_depends_on_it(string condition, bool changesPaths, bool changesHeaders)
+    {
+        Snapshot.Write(
+            $$"""{"Kind":"service-intentions","Name":"api","Sources":[{"Name":"a","Permissions":[{"Action":"deny","HTTP":{{condition}} }]}]}""",
+            """{"Kind":"service-intentions","Name":"web","Sources":[{"Name":"a","Action":"allow"}]}""",
+            """
+            {"Kind":"mesh","HTTP":{"Incoming":{"RequestNormalization":
+              {"MergeSlashes":true,"PathWithEscapedSlashesAction":"REJECT_REQUEST","HeadersWithUnderscoresAction":"DROP_HEADER"}}}}
+            """);
+        Write("http", """{"Name":"*"}""", "api", "web");
+        Assert.Equal([changesPaths, changesPaths, changesPaths, changesHeaders], FindSettings("api"));
+        Assert.Equal([false, false, false, false], FindSettings("web"));
+
+        IEnumerable<bool> FindSettings(string service)
+        {
+            JsonNode chain = FilterChains(Listener).Single(each => (string?)each!["filter_chain_match"]?["server_names"]![0] == service + Suffix)!;
+            string[] fields = ["normalize_path", "merge_slashes", "path_with_escaped_slashes_action", "common_http_protocol_options"];
+            return fields.Select(chain["filters"]![0]!["typed_config"]!.AsObject().ContainsKey);
+        }
+    }
+
+    [Theory]
     [InlineData("db.example", "DNS")]
     [InlineData("10.0.0.1", "IP_ADDRESS")]
     public void Originated_TLS_verifies_the_SNI(string sni, string type)

@@ -40,7 +40,7 @@ internal static class ConnectionManagers
     /// <summary>Replaces <c>x-forwarded-client-cert</c> with the client's certificate, so that the next proxy can trust it.</summary>
     public static JsonObject WithOnlyClientCertificate(this JsonObject filter) => ForwardClientCertificate(filter, "SANITIZE_SET");
 
-    /// <summary>Applies <see cref="NormalizeRequests"/> to a connection manager that routes by path.</summary>
+    /// <summary>Applies <see cref="NormalizeRequests"/> to a gateway's connection manager that routes by path.</summary>
     public static JsonObject WithNormalization(this JsonObject filter, ProxyContext proxy)
     {
         NormalizeRequests(filter["typed_config"]!, proxy.Mesh);
@@ -55,7 +55,13 @@ internal static class ConnectionManagers
         manager["normalize_path"] = !settings.InsecureDisablePathNormalization;
         if (settings.MergeSlashes) manager["merge_slashes"] = true;
         if (settings.PathWithEscapedSlashesAction is { Length: > 0 } slashes) manager["path_with_escaped_slashes_action"] = slashes;
-        if (settings.HeadersWithUnderscoresAction is { Length: > 0 } underscores)
+        NormalizeHeaders(manager, mesh);
+    }
+
+    /// <summary>Applies only the part of <see cref="NormalizeRequests"/> that concerns headers.</summary>
+    public static void NormalizeHeaders(JsonNode manager, MeshConfigEntry? mesh)
+    {
+        if (mesh?.Http?.Incoming?.RequestNormalization?.HeadersWithUnderscoresAction is { Length: > 0 } underscores)
             (manager["common_http_protocol_options"] ??= new JsonObject())["headers_with_underscores_action"] = underscores;
     }
 

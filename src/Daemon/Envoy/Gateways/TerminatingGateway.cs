@@ -64,7 +64,7 @@ internal sealed class TerminatingGateway(ProxyContext proxy)
         }
 
         if (service is { CaFile: "", Sni.Length: > 0 }) proxy.Warn($"ignoring the SNI of {service.Name}; TLS requires CAFile");
-        var enforcer = new IntentionEnforcer(snapshot, access, proxy.Mesh, proxy.Version);
+        var enforcer = new IntentionEnforcer(snapshot, access, proxy.Mesh, proxy.Version) { NormalizesOnDemand = true };
         var backend = new TerminatedService(service, AppProtocols.Read(proxy, service.Name, settings), leaf, enforcer, access.Peers);
         if (ExportedRedirects.FindServerNames(snapshot, service.Name, backend.IsHttp ? TrustedPeers.None : access.Peers) is not { } names)
         {

@@ -19,6 +19,9 @@ internal sealed class IntentionEnforcer(IMeshSnapshot snapshot, InboundAccess ac
     /// <summary>The JWT providers of the HTTP rules. The caller adds their clusters.</summary>
     public IReadOnlyList<JwtProviderConfigEntry> Providers => _providers.FindAll(EnforcedIntentions);
 
+    /// <summary>Whether paths and headers are normalized only if a permission depends on them.</summary>
+    public bool NormalizesOnDemand { get; init; }
+
     private RbacRules Rules => new(snapshot.Agent.IntentionsAllowByDefault, _providers, access.Peers, version);
 
     /// <summary>The services of a peer to which the destination is not exported cannot connect, so their intentions are left out.</summary>
@@ -75,8 +78,15 @@ internal sealed class IntentionEnforcer(IMeshSnapshot snapshot, InboundAccess ac
                 Insert(upgrade, "filters", filters.Select(static filter => filter.DeepClone().AsObject()));
         }
 
-        ConnectionManagers.NormalizeRequests(manager, mesh);
+        IEnumerable<IntentionHttpPermission> conditions = EnforcedIntentions.SelectMany(static intention => intention.Permissions ?? [])
+            .Select(static permission => permission.Http).OfType<IntentionHttpPermission>();
+        if (!NormalizesOnDemand || conditions.Any(DependsOnPath)) ConnectionManagers.NormalizeRequests(manager, mesh);
+        else if (conditions.Any(static http => http.Header is { Count: > 0 })) ConnectionManagers.NormalizeHeaders(manager, mesh);
     }
+
+    /// <summary>The prefix <c>/</c> matches every request, however its path is spelled.</summary>
+    private static bool DependsOnPath(IntentionHttpPermission http) => http is not { PathExact: "", PathPrefix: "" or "/", PathRegex: "" }
+        || (http.Header ?? []).Any(static header => header.Name.Equals(":path", StringComparison.OrdinalIgnoreCase));
 
     /// <summary>As in Consul, only the gRPC filters stay ahead of RBAC, so that they also count and translate denied requests.</summary>
     private static void Insert(JsonObject message, string field, params IEnumerable<JsonObject> filters)

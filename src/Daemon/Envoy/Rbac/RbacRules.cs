@@ -105,12 +105,24 @@ internal sealed class RbacRules(bool defaultAllow, JwtProviders providers, Trust
             if (token is null && !IsException(permission.Action)) continue;
 
             // A request that an earlier permission matches never reaches this one, whether it has that permission's token or not.
-            IEnumerable<JsonNode> earlier = permissions.Take(index).Reverse().Select(other => MatchOthers(MatchRequest(other.Http)));
-            JsonNode request = MatchAll([MatchRequest(permission.Http), .. earlier]);
+            // Other spellings of a path are matched only where that denies more.
+            IEnumerable<JsonNode> earlier = permissions.Take(index).Reverse()
+                .Select(other => MatchOthers(defaultAllow ? MatchRequest(other.Http, anySpelling: false) : MatchDecided(other)));
+            JsonNode request = MatchAll([MatchRequest(permission.Http, anySpelling: defaultAllow), .. earlier]);
             exceptions.Add(token is null ? request : MatchAll([request, defaultAllow ? MatchOthers(token) : token]));
         }
 
         return exceptions;
+    }
+
+    /// <summary>Matches what a permission allows, and every spelling of what it denies, even if only for lack of a token.</summary>
+    private JsonNode MatchDecided(IntentionPermission permission)
+    {
+        JsonNode matched = MatchRequest(permission.Http, anySpelling: permission.Action != SourceIntention.Allow);
+        if (permission is not { Action: SourceIntention.Allow, Jwt: { } jwt }) return matched;
+        JsonNode spellings = MatchRequest(permission.Http, anySpelling: true);
+        return JsonNode.DeepEquals(matched, spellings)
+            ? matched : MatchAny([matched, MatchAll([spellings, MatchOthers(MatchToken(jwt, Rule))])], Rule);
     }
 
     /// <summary>Matches a valid token of any of the providers that has all the claims required for that provider.</summary>
@@ -128,13 +140,14 @@ internal sealed class RbacRules(bool defaultAllow, JwtProviders providers, Trust
         return MatchAny([.. alternatives], kind);
     }
 
-    private JsonNode MatchRequest(IntentionHttpPermission? http)
+    /// <param name="anySpelling">Whether to include the <see cref="PathSpellings"/> of an exact path or a prefix.</param>
+    private JsonNode MatchRequest(IntentionHttpPermission? http, bool anySpelling)
     {
         JsonNode? path = http switch
         {
-            { PathExact.Length: > 0 } => MatchSpellings("exact", http.PathExact),
-            { PathPrefix.Length: > 0 } => MatchSpellings("prefix", http.PathPrefix),
-            { PathRegex.Length: > 0 } => MatchPath("safe_regex", Matchers.Regex(http.PathRegex, version)),
+            { PathExact.Length: > 0 } => MatchSpellings(http.PathExact, isPrefix: false, anySpelling),
+            { PathPrefix.Length: > 0 } => MatchSpellings(http.PathPrefix, isPrefix: true, anySpelling),
+            { PathRegex.Length: > 0 } => MatchPattern(http.PathRegex),
             _ => null,
         };
         var rules = new List<JsonNode>();
@@ -145,8 +158,16 @@ internal sealed class RbacRules(bool defaultAllow, JwtProviders providers, Trust
     }
 
     /// <summary>Matches a path both as it is written and as Envoy normalizes it. A deny of <c>/%7Ea</c> must apply to <c>/~a</c>.</summary>
-    private static JsonNode MatchSpellings(string kind, string path) =>
-        MatchAny([.. new[] { path, RequestPaths.Normalize(path) }.Distinct().Select(spelling => MatchPath(kind, spelling))], Rule);
+    private JsonNode MatchSpellings(string path, bool isPrefix, bool anySpelling)
+    {
+        string kind = isPrefix ? "prefix" : "exact";
+        List<JsonNode> matchers = [.. new[] { path, RequestPaths.Normalize(path) }.Distinct().Select(text => MatchPath(kind, text))];
+        if (anySpelling && PathSpellings.CreatePatterns(path, isPrefix) is [_, ..] patterns)
+            matchers.Add(MatchAll([.. patterns.Select(MatchPattern)]));
+        return MatchAny([.. matchers], Rule);
+    }
+
+    private JsonObject MatchPattern(string pattern) => MatchPath("safe_regex", Matchers.Regex(pattern, version));
 
     private static JsonObject MatchPath(string kind, JsonNode? value) =>
         new() { ["url_path"] = new JsonObject { ["path"] = new JsonObject { [kind] = value } } };

@@ -54,11 +54,9 @@ internal sealed class UpstreamResources(ProxyContext proxy, IssuedCert leaf, Ups
         if (!AppProtocols.IsHttp(chain.Protocol)) return Listeners.TcpProxy(prefix, chain.GetClusterName());
 
         // Even a single route arrives by RDS. Open connections would keep an inline one after a redirect has removed its cluster.
-        JsonObject host = Routes.VirtualHost(upstream.Id, new ChainRoutes(chain, proxy).CreateAll());
+        JsonObject host = Routes.VirtualHost(upstream.Id, new ChainRoutes(chain, proxy.Version).CreateAll());
         _layout.AddRoutes(Routes.Configuration(proxy, upstream.Id, host));
-
-        // Paths are normalized even without a router, because a change of the listener would drain its connections.
-        return ConnectionManagers.WithRds(proxy, prefix, chain.Protocol, upstream.Id).WithTracing(proxy).WithNormalization(proxy);
+        return ConnectionManagers.WithRds(proxy, prefix, chain.Protocol, upstream.Id).WithTracing(proxy);
     }
 
     /// <summary>The peer determines the protocol, because its gateway terminates HTTP and passes TCP through.</summary>

@@ -44,6 +44,12 @@ internal sealed record Combination(string Protocol, string Resolver, string Call
 
     public bool IsHttp => Protocol != "tcp";
 
+    /// <summary>Whether a gateway normalizes the path before it applies the router.</summary>
+    public bool NormalizesBeforeRouting => IsPeer || Caller != ServiceKinds.ConnectProxy;
+
+    /// <summary>Whether any hop normalizes the path. A terminating gateway does so only for a path in an intention.</summary>
+    public bool Normalizes => NormalizesBeforeRouting || !IsTerminated || Action == "public";
+
     public static Combination Create(Random random)
     {
         string caller = Pick(ServiceKinds.ConnectProxy, ServiceKinds.IngressGateway, ServiceKinds.ApiGateway);

@@ -7,7 +7,7 @@ namespace Consul.Fast.Daemon.Tests.Envoy.Traffic;
 /// <summary>Follows requests through the generated resources of every hop, for random combinations of features.</summary>
 public sealed class CombinationTests
 {
-    private static readonly (string Sent, string Received)[] s_paths =
+    private static readonly (string Sent, string Normalized)[] s_paths =
         [("/public/a", "/public/a"), ("/admin", "/admin"), ("/public/../admin", "/admin")];
 
     [Fact]
@@ -48,13 +48,18 @@ public sealed class CombinationTests
     /// <param name="retained">The last combination that the proxies could apply; null if access may have been removed since.</param>
     private static void AssertRequests(ModelMesh mesh, Combination features, Combination? retained, string history)
     {
-        foreach ((string sent, string received) in features.IsHttp ? s_paths : [("", "")])
+        foreach ((string sent, string normalized) in features.IsHttp ? s_paths : [("", "")])
         {
             foreach (bool hasToken in features.RequiresJwt ? [false, true] : new[] { false })
             {
-                bool isPublic = received == "/public/a", isAllowed = features.Allows(isPublic, hasToken);
-                string expected = isAllowed ? ModelEnvoy.Arrival(FindPort(features, isPublic), received) : ModelEnvoy.Denied;
+                bool isPublic = normalized == "/public/a", isAllowed = features.Allows(isPublic, hasToken);
+                int port = FindPort(features, features.NormalizesBeforeRouting ? normalized : sent);
+                string expected = isAllowed ? ModelEnvoy.Arrival(port, features.Normalizes ? normalized : sent) : ModelEnvoy.Denied;
                 string actual = mesh.Send(CreateRequest(sent, hasToken));
+
+                // A terminating gateway that is stuck normalizes for its earlier intentions.
+                if (features is { IsStuck: true, IsTerminated: true, IsHttp: true })
+                    (expected, actual) = (expected.Replace(sent, normalized), actual.Replace(sent, normalized));
 
                 // While a proxy is stuck, a new allow may wait, and a deny may close a listener.
                 bool mayFail = retained?.Allows(isPublic, hasToken) != isAllowed;
@@ -64,11 +69,11 @@ public sealed class CombinationTests
         }
     }
 
-    private static int FindPort(Combination features, bool isPublic) => features.Resolver switch
+    private static int FindPort(Combination features, string path) => features.Resolver switch
     {
         "subset" => ModelMesh.SubsetPort,
         "redirect" or "failover" => ModelMesh.Db2Port,
-        "router" when isPublic => ModelMesh.Db2Port,
+        "router" when path.StartsWith("/public/", StringComparison.Ordinal) => ModelMesh.Db2Port,
         _ => ModelMesh.DbPort,
     };
 

@@ -144,17 +144,92 @@ public sealed class RunningProxyTests : PeerFixture
         Assert.Equal((true, true), (Held!.Contains("/keys"), Held.Contains("jwt_payload_login")));
     }
 
+    [Fact]
+    public void Damaged_key_file_leaves_the_other_keys_and_the_access_log()
+    {
+        UseTerminatingGateway("billing");
+        Allow("jwt");
+        Proxy = Proxy with { AccessLogs = s_missingLog with { Path = "/logs/access.log" } };
+        _envoy.RejectedText = "/damaged.json";
+        _envoy.Error = "Provider 'sso2' in jwt_authn config has invalid local jwks: Jwks is an invalid JSON";
+        Snapshot.Write(
+            """{"Kind":"jwt-provider","Name":"sso2","Issuer":"sso2","JSONWebKeySet":{"Local":{"Filename":"/damaged.json"}}}""",
+            """{"Kind":"service-intentions","Name":"billing","JWT":{"Providers":[{"Name":"sso2"}]},"Sources":[{"Name":"a","Action":"allow"}]}""");
+        Connect();
+        Assert.Equal((true, true, true), (Held!.Contains("/keys"), Held.Contains("/logs/access.log"), Held.Contains("P-256")));
+        Assert.StartsWith("denying the JWTs whose keys are in /damaged.json,", Assert.Single(_warnings));
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public void New_stream_keeps_a_rejected_listener_only_if_it_knows_the_held_version(bool isKnown)
     {
         Connect();
-        if (!isKnown) _envoy.ChangeListenerVersions(static version => version.Split('+')[0]);
+        if (!isKnown) _envoy.ChangeListenerVersions(static version => version.Split('+')[0] + "+0.2.0+0");
         _envoy.RejectedText = "svc/c";
         Allow("a", "b", "c");
         Connect();
         Assert.Equal(isKnown, Held is not null);
+    }
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public void Listener_from_Consul_stays_until_access_is_removed_after_the_reconnection(bool isGateway, bool isRejected)
+    {
+        if (isGateway) UseTerminatingGateway("billing");
+        string? accepted = ConnectToConsul();
+        if (isRejected) _envoy.RejectsListeners = true;
+        else Snapshot.Set(new LeafQuery("web"), null);
+        Connect();
+        _core.Guard.StopWaitingForCertificate();
+        Allow("a", "b", "c");
+        Update();
+        Allow("a", "b");
+        Update();
+        Assert.Equal(accepted, Held);
+        Assert.Empty(_warnings);
+
+        Allow("a");
+        Update();
+        Assert.DoesNotContain("svc/b$", Held ?? "");
+    }
+
+    [Fact]
+    public void Gateway_listener_from_Consul_stays_while_its_services_load_one_by_one()
+    {
+        UseTerminatingGateway("billing");
+        string? accepted = ConnectToConsul();
+        var intentions = new IntentionsQuery("web");
+        MatchedIntentions? loaded = Snapshot.Get(intentions);
+        Snapshot.Set(intentions, null);
+        Snapshot.Set(new LeafQuery("web"), null);
+        Connect();
+        Assert.Equal(accepted, Held);
+        Snapshot.Set(intentions, loaded);
+        Update();
+        Assert.Equal(accepted, Held);
+
+        Snapshot.Set(intentions, loaded! with { Intentions = [] });
+        Update();
+        Assert.Equal((true, false), (Held!.Contains("billing.default"), Held.Contains("web.default")));
+    }
+
+    [Fact]
+    public void Listener_from_Consul_does_not_outlast_a_deny_after_its_port_has_changed()
+    {
+        ConnectToConsul();
+        Snapshot.Set(new LeafQuery("web"), null);
+        Connect();
+        Configure("""{"protocol":"http","bind_port":21001}""");
+        Update();
+        Assert.NotNull(Held);
+        Allow("a");
+        Update();
+        Assert.Null(Held);
     }
 
     /// <param name="digest">Replaces the digest in the version. Earlier releases have their number there.</param>
@@ -234,19 +309,21 @@ public sealed class RunningProxyTests : PeerFixture
         Assert.All(_envoy[ResourceType.Listener].Values, static listener => Assert.Contains(s_missingLog.Path, ModelEnvoy.GetText(listener)));
     }
 
-    [Theory]
-    [InlineData("/%7Eann/%7e%41", "/~ann/~A")]
-    [InlineData("/a|b/é", "/a%7Cb/%C3%A9")]
-    [InlineData("/a%2Fb%7c%zz%7", "/a%2Fb%7c%zz%7")]
-    [InlineData("/|?q=|%7E", "/%7C?q=|%7E")]
-    public void Router_changes_no_listener_and_matches_the_normalized_path(string prefix, string expected)
+    [Fact]
+    public void Upstream_leaves_requests_unchanged_and_its_router_changes_no_listener()
     {
+        Snapshot.Write("""
+            {"Kind":"mesh","HTTP":{"Incoming":{"RequestNormalization":
+              {"MergeSlashes":true,"PathWithEscapedSlashesAction":"REJECT_REQUEST","HeadersWithUnderscoresAction":"DROP_HEADER"}}}}
+            """);
         ResourceSet listeners = Generate()!.Listeners;
-        Snapshot.Write($$"""{"Kind":"service-router","Name":"db","Routes":[{"Match":{"HTTP":{"PathPrefix":"{{prefix}}"} } }]}""");
+        Snapshot.Write("""{"Kind":"service-router","Name":"db","Routes":[{"Match":{"HTTP":{"PathPrefix":"/%7Ea|b"}}}]}""");
         Assert.Equal(listeners, Generate()!.Listeners);
-        Assert.Equal(expected, (string?)At(Routes("db"), "virtual_hosts.0.routes.0.match.prefix"));
-        Snapshot.Write("""{"Kind":"mesh","HTTP":{"Incoming":{"RequestNormalization":{"InsecureDisablePathNormalization":true}}}}""");
-        Assert.Equal(prefix, (string?)At(Routes("db"), "virtual_hosts.0.routes.0.match.prefix"));
+        Assert.Equal("/%7Ea|b", (string?)At(Routes("db"), "virtual_hosts.0.routes.0.match.prefix"));
+        Assert.Equal(
+            ["http_filters", "rds", "stat_prefix", "tracing", "upgrade_configs"],
+            At(Listener("db"), "filter_chains.0.filters.0.typed_config")!.AsObject()
+                .Select(static field => field.Key).Where(static name => name != "@type").Order(StringComparer.Ordinal));
     }
 
     [Fact]
@@ -328,6 +405,14 @@ public sealed class RunningProxyTests : PeerFixture
         _core = new DeltaCore(_warnings.Add);
         _envoy.Connect();
         Update();
+    }
+
+    /// <summary>Gives Envoy its listeners with Consul's kind of version, and returns <see cref="Held"/>.</summary>
+    private string? ConnectToConsul()
+    {
+        Connect();
+        _envoy.ChangeListenerVersions(static _ => new string('a', 64));
+        return Held;
     }
 
     private void Update()

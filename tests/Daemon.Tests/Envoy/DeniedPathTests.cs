@@ -1,0 +1,149 @@
+using System.Text;
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using Consul.Fast.Daemon.Envoy.Peers;
+using Consul.Fast.Daemon.Envoy.Rbac;
+using Consul.Fast.Daemon.Envoy.Resources;
+using Consul.Fast.Daemon.Pki.Mesh;
+using Consul.Fast.Storage.ConfigEntries;
+using CsCheck;
+
+namespace Consul.Fast.Daemon.Tests.Envoy;
+
+/// <summary>A deny applies to every spelling of its path, and an allow only to its own.</summary>
+public sealed partial class DeniedPathTests : IDisposable
+{
+    private const int ProgramSizeMax = 100;
+
+    private static readonly IntentionJwtRequirement s_jwt = new() { Providers = [new IntentionJwtProvider { Name = "sso" }] };
+
+    private readonly FakeSnapshot _snapshot = new();
+
+    public DeniedPathTests() =>
+        _snapshot.Write("""{"Kind":"jwt-provider","Name":"sso","Issuer":"sso","JSONWebKeySet":{"Local":{"Filename":"/keys"}}}""");
+
+    public void Dispose() => _snapshot.Dispose();
+
+    /// <summary>Envoy 1.36 and 1.40 accepted these patterns, and denied every spelling with them.</summary>
+    [Theory]
+    [InlineData("/jobs:purge", false, "/jobs(?::|%3[Aa])purge")]
+    [InlineData("/jobs%3apurge", false, "/jobs(?::|%3[Aa])purge")]
+    [InlineData("/users/@me", true, "/users/(?:@|%40)me.*")]
+    [InlineData("/queues/%2F/", true, "/queues/%2[Ff]/.*")]
+    [InlineData("/café", true, "/caf%[Cc]3%[Aa]9.*")]
+    [InlineData("/ids/sso|", true, "/ids/sso%7[Cc].*")]
+    [InlineData(@"/ids/corp\", true, "/ids/corp(?:/|%5[Cc]).*")]
+    public void Pattern_lists_the_spellings(string path, bool isPrefix, string expected) =>
+        Assert.Equal([expected], PathSpellings.CreatePatterns(path, isPrefix));
+
+    [Theory]
+    [InlineData("/", false)]
+    [InlineData("/pkg.Service/Get_all-v1", false)]
+    [InlineData("/%7Eann/a b/%20", false)]
+    [InlineData("/jobs:purge", true)]
+    public void Only_a_deny_with_further_spellings_gets_a_pattern(string path, bool hasSpellings)
+    {
+        var match = new IntentionHttpPermission { PathPrefix = path };
+        Assert.Equal(hasSpellings, HasPattern(Build(defaultAllow: true, new IntentionPermission("deny", match))));
+        Assert.False(HasPattern(Build(defaultAllow: false, new IntentionPermission("allow", match) { Jwt = s_jwt })));
+
+        static bool HasPattern(JsonNode rules) =>
+            rules["policies"]!.AsObject().Single().Value!["permissions"]!.ToJsonString().Contains("safe_regex", StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("/jobs:purge", "/jobs:purge /jobs%3Apurge /jobs%3apurge", "/jobs /jobs:purged /JOBS:purge /jobs%253Apurge")]
+    [InlineData("/a%2fb", "/a%2Fb /a%2fb", "/a/b")]
+    [InlineData("/a%5Cb", "/a%5Cb /a%5cb", "/a/b")]
+    [InlineData("/c++/[x]", "/c++/[x] /c%2b%2B/%5bx%5D", "/c/x /cc/[x]")]
+    [InlineData("/100%", "/100% /100%25", "/100")]
+    [InlineData("/%252F", "/%252F", "/%2F")]
+    [InlineData("/a?#", "/a%3F%23 /a%3f%23", "/a")]
+    public void Deny_applies_to_every_spelling_whatever_the_default(string path, string denied, string allowed)
+    {
+        foreach (bool defaultAllow in new[] { true, false })
+        {
+            JsonNode rules = Build(defaultAllow, new("deny", new() { PathExact = path }), new("allow", new() { PathPrefix = "/" }));
+            Assert.All(denied.Split(' '), each => Assert.False(IsAllowed(rules, each)));
+            Assert.All(allowed.Split(' '), each => Assert.True(IsAllowed(rules, each)));
+        }
+    }
+
+    [Theory]
+    [InlineData(true, true)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    [InlineData(false, false)]
+    public void Allow_applies_only_to_its_own_spelling(bool defaultAllow, bool needsToken)
+    {
+        JsonNode rules = Build(
+            defaultAllow, new("allow", new() { PathExact = "/a:b" }) { Jwt = needsToken ? s_jwt : null }, new("deny", new() { PathPrefix = "/" }));
+        Assert.Equal((true, false), (IsAllowed(rules, "/a:b", hasToken: true), IsAllowed(rules, "/a%3Ab", hasToken: true)));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Every_spelling_needs_the_token_of_its_permission(bool defaultAllow)
+    {
+        JsonNode rules = Build(
+            defaultAllow, new("allow", new() { PathExact = "/a:b" }) { Jwt = s_jwt }, new("allow", new() { PathPrefix = "/" }));
+        Assert.All(["/a:b", "/a%3Ab"], path => Assert.Equal((true, false), (IsAllowed(rules, path, hasToken: true), IsAllowed(rules, path))));
+        Assert.True(IsAllowed(rules, "/other"));
+    }
+
+    [Fact]
+    public void Long_path_is_denied_with_patterns_that_fit_Envoys_limit() => Gen.Int.Holds(
+        seed =>
+        {
+            var random = new Random(seed);
+            string[] parts = ["/:", .. random.GetItems(["a", "b", "c", "d", "/", ".", ":", "@", "+", "é", "|"], random.Next(200))];
+            (string path, bool isPrefix) = (string.Concat(parts), random.Next(2) == 0);
+            Assert.All(PathSpellings.CreatePatterns(path, isPrefix), static pattern => Assert.InRange(GetProgramSize(pattern), 1, ProgramSizeMax));
+
+            JsonNode rules = Build(defaultAllow: true, new IntentionPermission("deny", isPrefix ? new() { PathPrefix = path } : new() { PathExact = path }));
+            string spelled = string.Concat(Encoding.UTF8.GetBytes(path).Select(value =>
+                char.IsAsciiLetter((char)value) || "/."u8.Contains(value) || (":@+"u8.Contains(value) && random.Next(2) == 0) ? $"{(char)value}"
+                : random.Next(2) == 0 ? $"%{value:X2}" : $"%{value:x2}"));
+            Assert.Equal((false, !isPrefix), (IsAllowed(rules, spelled), IsAllowed(rules, spelled + "/x")));
+            Assert.True(IsAllowed(rules, "/x" + spelled));
+        },
+        rounds: 100);
+
+    [Fact]
+    public void Huge_path_denies_everything_with_its_beginning()
+    {
+        string beginning = "/" + new string(':', 511), path = beginning + new string('a', 100_000);
+        List<string> patterns = PathSpellings.CreatePatterns(path, isPrefix: false);
+        Assert.InRange(patterns.Count, 2, 60);
+        Assert.All(patterns, static pattern => Assert.InRange(GetProgramSize(pattern), 1, ProgramSizeMax));
+
+        JsonNode rules = Build(defaultAllow: true, new IntentionPermission("deny", new() { PathExact = path }));
+        Assert.Equal((false, false, true), (IsAllowed(rules, path.Replace(":", "%3a")), IsAllowed(rules, beginning + "b"), IsAllowed(rules, "/:")));
+    }
+
+    /// <summary>RE2 2022-06-01 reports 4 instructions for a program, 8 for each wildcard, and 1 for each character or class.</summary>
+    private static int GetProgramSize(string pattern) => 4 + Token().Matches(pattern).Sum(static token => token.Value switch
+    {
+        ".*" => 8,
+        "(?:" or "|" or ")" => 0,
+        _ => 1,
+    });
+
+    private static bool IsAllowed(JsonNode rules, string path, bool hasToken = false) =>
+        new RbacModel(new SpiffeService("td.consul", "dc1", "a").ToString(), path, new Dictionary<string, string>())
+        {
+            Tokens = hasToken ? new() { ["sso"] = new JsonObject { ["iss"] = "sso" } } : new Dictionary<string, JsonObject>(),
+        }.IsAllowedBy(rules);
+
+    private JsonObject Build(bool defaultAllow, params IntentionPermission[] permissions)
+    {
+        _snapshot.Agent = _snapshot.Agent with { IntentionsAllowByDefault = defaultAllow };
+        var intention = new Intention { SourceName = "a", DestinationName = "web", Permissions = permissions };
+        var enforcer = new IntentionEnforcer(_snapshot, new([intention], TrustedPeers.None), null, EnvoyVersion.Latest);
+        return ProtoDecoder.Canonicalize("envoy.config.rbac.v3.RBAC", enforcer.BuildRules(isHttp: true));
+    }
+
+    [GeneratedRegex(@"\\.|\.\*|\(\?:|\[..\]|.")]
+    private static partial Regex Token();
+}
