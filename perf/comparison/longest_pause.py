@@ -28,7 +28,8 @@ def observe(server: Agent, seconds: float, interval: float, step: Callable[[], o
     filled = peak = server.megabytes("RssAnon")
     cpu, begin, steps = server.cpu(), time.monotonic(), []
     with concurrent.futures.ThreadPoolExecutor(5) as pool:
-        reading = pool.submit(bench, [server], seconds, "-work=path", "-path=/v1/kv/ready", f"-rate={READS_PER_SECOND}", *flags)
+        reading = pool.submit(bench, [server], seconds, "-work=path", "-path=/v1/kv/ready", f"-rate={READS_PER_SECOND}",
+                              "-connections=64", *flags)
         for number in range(round(seconds / interval)):
             time.sleep(max(0, begin + number * interval - time.monotonic()))
             steps.append(pool.submit(step))

@@ -262,7 +262,8 @@ def stolen():
 
 def pauses(options, programs):
     yield [f"{options.minutes:g} min, 130,000 keys saved every 10 s", "p99", "p99.9", "longest"]
-    works = {"5,000 reads a second": ["-work=get", "-rate=5000"], "1,000 writes a second": ["-work=put", "-rate=1000"]}
+    works = {"5,000 reads a second": ["-work=get", "-rate=5000", "-connections=64"],
+             "1,000 writes a second": ["-work=put", "-rate=1000", "-connections=64"]}
     with cluster(programs[0], 1) as servers:
         servers[0].call("/v1/snapshot", archive(130_000))
         before = stolen()
@@ -291,7 +292,7 @@ def gc(options, programs):
     with cluster(programs[0], 3, raft_multiplier=1) as (leader, *_), concurrent.futures.ThreadPoolExecutor(3) as pool:
         before = term()
         list(pool.map(write, range(0, keys, batch)))
-        reading = pool.submit(bench, [leader], 90, "-work=path", "-path=/v1/kv/ready?stale", "-rate=1000")
+        reading = pool.submit(bench, [leader], 90, "-work=path", "-path=/v1/kv/ready?stale", "-rate=1000", "-connections=64")
         written = 0
         while not reading.done():
             write(keys + written)

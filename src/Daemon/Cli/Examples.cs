@@ -31,7 +31,7 @@ internal static class Examples
         ["bench"] =
         [
             "bench", "bench -work=put -rate=1000 -duration=1m", "bench -work=path -path=/v1/catalog/services -chart=a.svg",
-            "bench -work=clients -connections=250 -ramp",
+            "bench -work=clients -connections=250 -ramp", "bench -ramp -baseline=before.json -chart=after.svg",
         ],
         ["catalog datacenters"] = ["catalog datacenters"],
         ["catalog nodes"] = ["catalog nodes", "catalog nodes -service=web -near=_agent", "catalog nodes -node-meta=rack=7 -detailed"],

@@ -22,10 +22,16 @@ public static class PlatformTls
         return OperatingSystem.IsMacOS() && versions != newest ? versions ^ newest : versions;
     }
 
+    /// <summary>Makes later connections free their record buffers while they are idle, if the TLS library allows that.</summary>
+    public static void ReleaseIdleBuffers()
+    {
+        if (UsesOpenSsl) _ = OpenSslBuffers.TryReleaseWhenIdle();
+    }
+
     /// <summary>Prepares a certificate with its private key for handshakes. Uses only the given issuers, and never downloads any.</summary>
     public static SslStreamCertificateContext CreateContext(X509Certificate2 certificate, X509Certificate2Collection issuers)
     {
-        if (UsesOpenSsl) _ = OpenSslBuffers.TryReleaseWhenIdle();
+        ReleaseIdleBuffers();
         return SslStreamCertificateContext.Create(
             OperatingSystem.IsWindows() ? WindowsKeyStore.Import(certificate) : certificate, issuers, offline: true);
     }

@@ -58,7 +58,7 @@ public sealed class ClientTlsTests
 
         Assert.Equal(expected, (await owned.GetAsync("/v1/a").WaitAsync(s_limit)).Error);
         Assert.Equal(expected, (await owned.StreamAsync("/v1/a", new(), static _ => Task.CompletedTask).WaitAsync(s_limit)).Error);
-        IOException ex = await Assert.ThrowsAsync<IOException>(() => owned.OpenAsync(default).WaitAsync(s_limit));
+        IOException ex = await Assert.ThrowsAsync<IOException>(() => owned.OpenAsync(source: null, default).WaitAsync(s_limit));
         Assert.Equal("net/http: TLS handshake timeout", ex.Message);
     }
 

@@ -90,6 +90,39 @@ public sealed class BenchWorkloadTests
     }
 
     [Fact]
+    public async Task Source_addresses_multiply_the_limits_per_address()
+    {
+        using Agent agent = await Agent.StartRegisteredAsync(
+            new AgentOptions { Config = """{"limits":{"rpc_max_conns_per_client":20,"http_max_conns_per_client":20}}""" });
+
+        foreach (string work in (string[])["clients", "watch"])
+        {
+            JsonElement report = await MeasureAsync(agent, $"-work={work}", "-connections=30", "-source-addr=127.0.0.1,127.0.1.0/30");
+            Assert.Equal(30, report.GetProperty("Requests").GetInt32());
+            Assert.Equal("Consul.Fast", report.GetProperty("Setup").GetProperty("Product").GetString());
+        }
+    }
+
+    /// <summary>A session must be destroyed within the real second of the second step. Later steps must not inherit that loss.</summary>
+    [Fact]
+    [Trait("Suite", "Timed")]
+    public async Task Bisection_replaces_the_clients_of_a_failed_step()
+    {
+        using Agent agent = await Agent.StartRegisteredAsync();
+        Task<JsonElement> running =
+            MeasureAsync(agent, "-work=clients", "-connections=2", "-ramp", "-ramp-max=4", "-max-p99=1m", "-duration=1s");
+        JsonElement sessions = default;
+        await Until.True(async () => (sessions = (await agent.Api.Get("/v1/session/list")).Json).GetArrayLength() == 4, "the second step");
+        (await agent.Api.Put($"/v1/session/destroy/{sessions[0].GetProperty("ID")}")).Expect(200);
+
+        JsonElement ramp = (await running).GetProperty("Ramp");
+
+        Assert.Matches("^Held 3 clients .*; at 4, 1 of the clients lost their session", ramp.GetProperty("Summary").GetString());
+        Assert.Equal(3, ramp.GetProperty("Steps")[1].GetProperty("Clients").GetProperty("Added").GetInt32());
+        await AssertNoDataAsync(agent);
+    }
+
+    [Fact]
     public async Task Clients_report_an_election_and_a_lost_session()
     {
         using ServerGroup servers = await ServerGroup.FoundAsync(1);

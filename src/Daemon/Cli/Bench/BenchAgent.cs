@@ -14,6 +14,8 @@ internal sealed class BenchAgent
     {
         JsonElement config = root.Field("DebugConfig");
         Address = address;
+        (Product, Version) = root.Field("Stats").Field("build").Text("version_consul_fast") is { Length: > 0 } own ? ("Consul.Fast", own)
+            : root.Field("Config").Text("Version") is { Length: > 0 } theirs ? ("Consul", theirs) : ("", "");
         Datacenter = root.Field("Config").Text("Datacenter");
         IsServer = root.Field("Config").Flag("Server");
         Domain = config.Text("DNSDomain");
@@ -37,6 +39,11 @@ internal sealed class BenchAgent
     public IPAddress? Address { get; }
 
     public bool IsLocal => Address is null || IPAddress.IsLoopback(Address);
+
+    /// <summary>Empty, like the version, if the agent reports neither.</summary>
+    public string Product { get; }
+
+    public string Version { get; }
 
     public string Datacenter { get; }
 
@@ -68,7 +75,8 @@ internal sealed class BenchAgent
 
     private static async Task<IPAddress?> FindAddressAsync(BenchTarget target)
     {
-        if (!AgentAddress.TryRead(target.Client.Settings, out AgentAddress address, out _) || address.SocketPath is not null) return null;
+        AgentAddress address = target.Address;
+        if (address.SocketPath is not null) return null;
         Uri uri = address.GetUri("/");
         using Socket socket = await Dialer.ConnectAsync(address.Dialled(uri.Host, uri.Port).Host, uri.Port, target.Interrupted);
         IPAddress remote = Dialer.GetRemoteEndPoint(socket).Address;

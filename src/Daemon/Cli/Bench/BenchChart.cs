@@ -1,114 +1,184 @@
-using System.Net;
 using System.Text;
+using Consul.Fast.Daemon.Json;
 
 namespace Consul.Fast.Daemon.Cli.Bench;
 
 /// <summary>
-/// Plots latency as SVG, with both axes logarithmic: by percentile for a single run, and by load for a ramp. A curve that stays flat into
-/// the high percentiles indicates consistent latency.
+/// Plots latency as SVG. The upper panel shows it by percentile for a single run, and by load for a ramp; a curve that stays flat into the
+/// high percentiles indicates consistent latency. The lower panel shows it over time.
 /// </summary>
 internal sealed class BenchChart
 {
-    private const double Width = 720;
-    private const double Height = 400;
-    private const double Left = 70;
-    private const double Right = 20;
-    private const double Top = 50;
-    private const double Bottom = 50;
-    private const string Accent = "#b3005e", Muted = "#666";
+    private const double Width = 720, Height = 710, UpperTop = 90, LowerTop = 420;
+    private const string Accent = "#b3005e", BaselineColor = "#1f77b4", ElectionColor = "#c25e00", FailureColor = "red";
 
-    /// <summary>The width of the X axis in powers of ten: up to the slowest 1 in 100,000 requests.</summary>
+    /// <summary>The width of the percentile axis in powers of ten: up to the slowest 1 in 100,000 requests.</summary>
     private const double DecadesMax = 5;
 
     private readonly StringBuilder _svg = new();
-    private readonly double _low, _high;
+    private readonly BenchReport _report;
+    private readonly BenchReport? _baseline;
 
-    private BenchChart(IReadOnlyList<BenchResult> steps)
-    {
-        _low = Math.Floor(Math.Log10(Math.Max(1000, steps.Min(static step => step.Tally.Latencies.At(0.01)))));
-        _high = Math.Max(_low + 1, Math.Ceiling(Math.Log10(Math.Max(1000, steps.Max(static step => step.Tally.Latencies.Max)))));
-    }
+    private BenchChart(BenchReport report, BenchReport? baseline) => (_report, _baseline) = (report, baseline);
 
-    public static string Draw(BenchOutcome outcome)
+    /// <summary>The reports in drawing order.</summary>
+    private (BenchReport Report, string Color)[] Series =>
+        _baseline is null ? [(_report, Accent)] : [(_baseline, BaselineColor), (_report, Accent)];
+
+    public static string Draw(BenchOutcome outcome, BenchReport report, BenchReport? baseline)
     {
-        var chart = new BenchChart(outcome.Steps);
-        if (outcome.Summary is null) chart.DrawPercentiles(outcome);
-        else chart.DrawRamp(outcome);
+        var chart = new BenchChart(report, baseline);
+        chart.DrawHeader(outcome);
+        if (report.Ramp is null) chart.DrawPercentiles(outcome.Best.Tally.Latencies);
+        else chart.DrawRamp(outcome.Unit);
+        if (report.Timeline is { } timeline) chart.DrawTimeline(timeline);
         return chart._svg.Append("</svg>\n").ToString();
     }
 
-    private void DrawPercentiles(BenchOutcome outcome)
+    private static string Describe(BenchReport report) => report.Setup is { } setup
+        ? $"{BenchText.FormatProduct(setup)} at {setup.Address}, {setup.Date}" : $"{report.Work}; product and date not recorded";
+
+    /// <summary>Abbreviates a load, so that the labels of many steps fit.</summary>
+    private static string FormatLoad(long load) => load switch
+    {
+        < 1000 => $"{load}",
+        < 10_000 => $"{load / 1e3:0.##}k",
+        < 1_000_000 => $"{load / 1e3:0.#}k",
+        _ => $"{load / 1e6:0.##}M",
+    };
+
+    private static IEnumerable<BenchInterval> GetMeasured(BenchReport report) =>
+        report.Timeline?.Intervals.Where(static interval => interval.MaxMicroseconds > 0) ?? [];
+
+    private void DrawHeader(BenchOutcome outcome)
+    {
+        BenchResult best = outcome.Best;
+        string load = $"{best.Load:N0} {outcome.Unit}";
+        string failures = best.Tally.Failures.Count > 0 ? $", {best.Tally.Failures.Values.Sum():N0} failed" : "";
+        string result = _report.Ramp is not null ? best.Problem is null ? $"held {load}" : "no step held"
+            : (best.Changes is null ? $"{best.PerSecond:N0} per second" : load) + failures;
+        _svg.Append($"<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {Width} {Height}\" font-family=\"sans-serif\">\n")
+            .Append($"<rect width=\"{Width}\" height=\"{Height}\" fill=\"white\"/>\n");
+        ChartPanel.DrawText(_svg, ChartPanel.Left, 26, $"{outcome.Title}: {result}", "start", size: 15);
+        DrawLegend(48, Accent, Describe(_report));
+        if (_baseline is not null) DrawLegend(66, BaselineColor, $"baseline: {Describe(_baseline)}");
+
+        void DrawLegend(double y, string color, string text)
+        {
+            ChartPanel.DrawLine(_svg, $"M{ChartPanel.Left} {y - 4}h16", color);
+            ChartPanel.DrawText(_svg, ChartPanel.Left + 22, y, text, "start", color, size: 11);
+        }
+    }
+
+    /// <summary>A saved report has only a few percentiles, which are drawn as points.</summary>
+    private void DrawPercentiles(LatencyHistogram latencies)
     {
         const double Points = 200;
-        BenchResult run = outcome.Best;
-        LatencyHistogram latencies = run.Tally.Latencies;
-        string load = run.Changes is null ? $"{run.PerSecond:N0} per second" : $"{run.Load:N0} {outcome.Unit}";
-        string failures = run.Tally.Failures.Count > 0 ? $", {run.Tally.Failures.Values.Sum():N0} failed" : "";
-        DrawFrame($"{outcome.Title}: {load}{failures}", $"of all {(run.Changes is null ? "requests" : "updates")} took at most");
         double decades = Math.Clamp(Math.Log10(Math.Max(10, latencies.Count)), 1, DecadesMax);
-        foreach (double share in (double[])[0, 0.5, 0.9, 0.99, 0.999, 0.9999])
-        {
-            if (-Math.Log10(1 - share) / decades is <= 1 and double position) DrawTick(position, $"{share * 100:0.##} %");
-        }
+        (double Position, double Latency)[] curve = latencies.Count == 0 ? [] : [.. Enumerable.Range(0, (int)Points + 1)
+            .Select(point => (point / Points, latencies.GetMicroseconds(Math.Max(0.01, 1 - Math.Pow(10, -decades * point / Points)))))];
+        double[] shares = [0.5, 0.9, 0.99, 0.999, 0.9999];
+        double[] saved = _baseline is not null && BenchBaseline.FindStep(_baseline, _report).LatencyMicroseconds is { Max: > 0 } times
+            ? [times.P50, times.P90, times.P99, times.P999, times.P9999] : [];
+        (double Position, double Latency)[] points = [.. shares.Select(GetPosition).Zip(saved).Where(static point => point.First <= 1)];
+        var panel = new ChartPanel(
+            _svg, UpperTop, curve.Concat(points).Select(static point => point.Latency),
+            $"of all {(_report.Changes is null ? "requests" : "updates")} took at most");
+        foreach (double share in shares.Prepend(0).Where(share => GetPosition(share) <= 1))
+            panel.DrawTick(GetPosition(share), $"{share * 100:0.##} %");
+        panel.DrawCurve(BaselineColor, points);
+        foreach ((double position, double latency) in points) panel.DrawPoint(BaselineColor, position, latency);
+        panel.DrawCurve(Accent, curve);
 
-        DrawCurve(Accent, Enumerable.Range(0, (int)Points + 1)
-            .Select(point => (point / Points, latencies.At(1 - Math.Pow(10, -decades * point / Points)))));
+        double GetPosition(double share) => Math.Round(-Math.Log10(1 - share) / decades, 6);
     }
 
-    /// <summary>A step that did not hold has hollow points.</summary>
-    private void DrawRamp(BenchOutcome outcome)
+    /// <summary>The loads are evenly spaced, which separates the steps of the bisection. A step that failed has hollow points.</summary>
+    private void DrawRamp(string unit)
     {
-        IReadOnlyList<BenchResult> steps = outcome.Steps;
-        string held = outcome.Best.Problem is null ? $"held {outcome.Best.Load:N0} {outcome.Unit}" : "no step held";
-        DrawFrame($"{outcome.Title}: {held}", outcome.Unit);
-        for (int i = 0; i < steps.Count; i++) DrawTick(GetPosition(i), $"{steps[i].Load:N0}");
-        foreach ((double share, string color, double legend) in new[] { (0.5, Muted, 0.89), (0.99, Accent, 0.95) })
+        BenchReport[] all = [.. BenchBaseline.GetSteps(_report), .. BenchBaseline.GetSteps(_baseline)];
+        long[] loads = [.. all.Concat(_report.Ramp!.Steps).Select(BenchBaseline.GetLoad).Distinct().Order()];
+        var panel = new ChartPanel(
+            _svg, UpperTop, all.SelectMany(static step => (double[])[step.LatencyMicroseconds!.P50, step.LatencyMicroseconds.P99]), unit);
+        panel.DrawKey();
+        for (int i = loads.Length - 1; i >= 0; i -= 1 + (loads.Length / 17)) panel.DrawTick(GetPosition(loads[i]), FormatLoad(loads[i]));
+        foreach ((BenchReport report, string color) in Series)
         {
-            DrawCurve(color, steps.Select((step, i) => (GetPosition(i), step.Tally.Latencies.At(share))));
-            _svg.Append($"<text x=\"{GetX(legend):F1}\" y=\"{Height - 10}\" fill=\"{color}\">p{share * 100:0}</text>\n");
-            for (int i = 0; i < steps.Count; i++)
-            {
-                _svg.Append($"<circle cx=\"{GetX(GetPosition(i)):F1}\" cy=\"{GetY(steps[i].Tally.Latencies.At(share)):F1}\" r=\"4\"")
-                    .Append($" stroke=\"{color}\" fill=\"{(steps[i].Problem is null ? color : "white")}\"/>\n");
-            }
+            DrawSteps(report, color, static times => times.P50, isDashed: true);
+            DrawSteps(report, color, static times => times.P99, isDashed: false);
         }
 
-        double GetPosition(int step) => (step + 0.5) / steps.Count;
-    }
+        double GetPosition(long load) => (Array.IndexOf(loads, load) + 0.5) / loads.Length;
 
-    private void DrawFrame(string title, string axis)
-    {
-        _svg.Append($"<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {Width} {Height}\"")
-            .Append(" font-family=\"sans-serif\" font-size=\"12\">\n")
-            .Append($"<rect width=\"{Width}\" height=\"{Height}\" fill=\"white\"/>\n")
-            .Append($"<text x=\"{Left}\" y=\"28\" font-size=\"15\">{WebUtility.HtmlEncode(title)}</text>\n")
-            .Append($"<text x=\"{(Left + Width) / 2}\" y=\"{Height - 10}\" text-anchor=\"middle\">{axis}</text>\n");
-        for (double power = _low; power <= _high; power++)
+        void DrawSteps(BenchReport report, string color, Func<BenchTimes, double> read, bool isDashed)
         {
-            double y = GetY(Math.Pow(10, power));
-            _svg.Append($"<path d=\"M{Left} {y:F1}H{Width - Right}\" stroke=\"#ddd\"/>\n")
-                .Append($"<text x=\"{Left - 8}\" y=\"{y + 4:F1}\" text-anchor=\"end\">{GetTime(power)}</text>\n");
+            BenchReport[] steps = BenchBaseline.GetSteps(report);
+            (double Position, double Latency)[] points =
+                Array.ConvertAll(steps, step => (GetPosition(BenchBaseline.GetLoad(step)), read(step.LatencyMicroseconds!)));
+            panel.DrawCurve(color, points, isDashed);
+            for (int i = 0; i < steps.Length; i++)
+                panel.DrawPoint(color, points[i].Position, points[i].Latency, isHollow: steps[i].Problem.Length > 0);
         }
     }
 
-    private void DrawTick(double position, string label) =>
-        _svg.Append($"<text x=\"{GetX(position):F1}\" y=\"{Height - Bottom + 20}\" text-anchor=\"middle\">{label}</text>\n");
-
-    private void DrawCurve(string color, IEnumerable<(double Position, long Nanoseconds)> points) => _svg
-        .Append($"<path fill=\"none\" stroke=\"{color}\" stroke-width=\"2\" d=\"M")
-        .AppendJoin('L', points.Select(point => $"{GetX(point.Position):F1} {GetY(point.Nanoseconds):F1}")).Append("\"/>\n");
-
-    /// <param name="position">From 0 to 1.</param>
-    private static double GetX(double position) => Left + ((Width - Left - Right) * position);
-
-    private double GetY(double nanoseconds) =>
-        Height - Bottom - ((Height - Top - Bottom) * Math.Max(0, Math.Log10(nanoseconds) - _low) / (_high - _low));
-
-    /// <param name="power">The base-10 logarithm of a duration in nanoseconds.</param>
-    private static string GetTime(double power) => power switch
+    /// <summary>The axis covers the current run. The steps of two ramps start at different times, so a ramp shows no baseline.</summary>
+    private void DrawTimeline(BenchTimeline timeline)
     {
-        < 6 => $"{Math.Pow(10, power - 3):0.###} us",
-        < 9 => $"{Math.Pow(10, power - 6):0} ms",
-        _ => $"{Math.Pow(10, power - 9):0} s",
-    };
+        double end = timeline.Intervals.Select(interval => interval.StartSeconds + timeline.IntervalSeconds)
+            .Concat(timeline.ElectionSeconds).Append(timeline.IntervalSeconds).Max();
+        (BenchReport Report, string Color)[] series = _report.Ramp is null && _baseline?.Ramp is null ? Series : [(_report, Accent)];
+        bool hasFailures = timeline.Intervals.Any(static interval => interval.Failures > 0);
+        var panel = new ChartPanel(
+            _svg, LowerTop,
+            series.SelectMany(static each => GetMeasured(each.Report)).Where(interval => interval.StartSeconds < end)
+                .SelectMany(static interval => (double[])[interval.P50Microseconds, interval.P99Microseconds]),
+            $"seconds{(hasFailures ? "; failures are tinted red" : "")}");
+        panel.DrawKey();
+        double power = Math.Pow(10, Math.Floor(Math.Log10(end / 10)));
+        double tick = power * Array.Find([1, 2, 5, 10], factor => end / (power * factor) <= 12);
+        for (int i = 0; i * tick <= end; i++) panel.DrawTick(i * tick / end, $"{i * tick:0.##}");
+        BenchReport[] steps = [.. (_report.Ramp?.Steps ?? []).OrderBy(static step => step.StartSeconds)];
+        for (int i = 0; i < steps.Length; i++)
+        {
+            double next = i + 1 < steps.Length ? steps[i + 1].StartSeconds : end;
+            string load = FormatLoad(BenchBaseline.GetLoad(steps[i]));
+            panel.DrawBand(i % 2 == 0 ? "none" : "#999", steps[i].StartSeconds / end, next / end, load);
+        }
+
+        foreach (BenchInterval interval in timeline.Intervals.Where(static interval => interval.Failures > 0))
+            panel.DrawBand(FailureColor, interval.StartSeconds / end, (interval.StartSeconds + timeline.IntervalSeconds) / end);
+        foreach ((BenchReport report, string color) in series) DrawIntervals(panel, report, color, end);
+        DrawElections(panel, series, end);
+    }
+
+    /// <summary>Each step has its own curves, so that no line crosses the time in which clients connect.</summary>
+    private static void DrawIntervals(ChartPanel panel, BenchReport report, string color, double end)
+    {
+        double width = report.Timeline?.IntervalSeconds ?? 0;
+        foreach (IEnumerable<BenchInterval> step in GetMeasured(report).Where(interval => interval.StartSeconds < end)
+            .GroupBy(interval => report.Ramp?.Steps.Count(each => each.StartSeconds <= GetMiddle(interval) && each.StartSeconds > width)))
+        {
+            panel.DrawCurve(color, step.Select(interval => (GetMiddle(interval) / end, interval.P50Microseconds)), isDashed: true);
+            panel.DrawCurve(color, step.Select(interval => (GetMiddle(interval) / end, interval.P99Microseconds)));
+        }
+
+        double GetMiddle(BenchInterval interval) => interval.StartSeconds + (width / 2);
+    }
+
+    /// <summary>Omits a label that would overlap the previous one.</summary>
+    private static void DrawElections(ChartPanel panel, (BenchReport Report, string Color)[] series, double end)
+    {
+        double labeled = double.MinValue;
+        foreach ((double position, string color) in
+            from each in series
+            from seconds in each.Report.Timeline?.ElectionSeconds ?? []
+            where seconds <= end
+            orderby seconds
+            select (seconds / end, each.Color == Accent ? ElectionColor : each.Color))
+        {
+            bool fits = position - labeled > 0.12;
+            panel.DrawMarker(color, position, fits ? "election" : "");
+            if (fits) labeled = position;
+        }
+    }
 }

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Daemon.Json;
 using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Daemon.Cli.Bench;
@@ -36,6 +37,7 @@ internal sealed class BenchCommand : ClientCommand
           Without a rate, each connection sends its next request as soon as it receives a
           response. With a rate, requests follow a fixed schedule, as if from many
           clients, and a delayed request's latency is measured from its scheduled time.
+          Connections then open on demand, unless -connections sets their number.
 
           The exit code is 1 if a request failed, the rate was missed, a session was lost,
           or the p99 exceeded -max-p99. With -ramp, it is 1 if no step held.
@@ -83,6 +85,9 @@ internal sealed class BenchCommand : ClientCommand
     {
         // Fails for a wrong process ID before anything is written.
         _ = ProcessUsage.Measure(_flags.ProcessIds);
+        SourceAddresses.CheckLocal(_flags.Sources);
+        if (_flags.Sources.Length > 0 && _flags.Work != "clients" && target.Address.SocketPath is not null)
+            return context.Fail("Error: -source-addr needs a TCP address for -http-addr");
         if (Path.GetDirectoryName(_flags.Chart) is { Length: > 0 } folder && !Directory.Exists(folder))
             target.Warn($"the directory {folder} does not exist; create it before the run ends, or the chart is lost");
         var data = new BenchData(target);
@@ -90,9 +95,10 @@ internal sealed class BenchCommand : ClientCommand
         try
         {
             await using Workload workload = Workload.Create(target, data);
+            BenchReport? baseline = _flags.Baseline.Length > 0 ? BenchBaseline.Load(_flags.Baseline, workload, target.Warn) : null;
             await workload.PrepareAsync();
             var series = new BenchSeries(target, workload);
-            exit = await ReportAsync(await ShowAsync(context, series.ExecuteAsync(), series.DescribeProgress), context);
+            exit = await ReportAsync(await ShowAsync(context, series.ExecuteAsync(), series.DescribeProgress), baseline, context);
         }
         finally
         {
@@ -102,11 +108,15 @@ internal sealed class BenchCommand : ClientCommand
         return exit;
     }
 
-    private async Task<int> ReportAsync(BenchOutcome outcome, CommandContext context)
+    private async Task<int> ReportAsync(BenchOutcome outcome, BenchReport? baseline, CommandContext context)
     {
-        context.Out.WriteLine(_flags.IsJson ? BenchJson.Format(outcome) : BenchText.Format(outcome));
-        if (_flags.Chart.Length > 0) await File.WriteAllTextAsync(_flags.Chart, BenchChart.Draw(outcome), CancellationToken.None);
-        if (outcome.Steps[^1].Usage.ProcessError is { } lost) return context.Fail($"Error: a process exited during the run: {lost}");
+        BenchReport report = BenchJson.CreateReport(outcome);
+        context.Out.WriteLine(_flags.IsJson ? BenchJson.Format(report) : BenchText.Format(outcome));
+        if (baseline is not null && !_flags.IsJson) context.Out.WriteLine($"\n{BenchBaseline.Compare(report, baseline)}");
+        if (_flags.Chart.Length > 0)
+            await File.WriteAllTextAsync(_flags.Chart, BenchChart.Draw(outcome, report, baseline), CancellationToken.None);
+        if (outcome.Steps.Select(static step => step.Usage.ProcessError).OfType<string>().FirstOrDefault() is { } lost)
+            return context.Fail($"Error: a process exited during the run: {lost}");
         return outcome.Best.Problem is { } problem ? context.Fail($"Error: {problem}") : ExitCode.Success;
     }
 

@@ -9,12 +9,17 @@ namespace Consul.Fast.Daemon.Cli.Bench;
 /// </summary>
 internal sealed class BenchConnection(Stream stream) : IDisposable
 {
+    private const int ErrorBodyMax = 1024;
+
     private byte[] _buffer = new byte[16 * 1024];
     private int _start;
     private int _end;
 
     /// <summary>Whether the last response's body starts like the JSON values <c>false</c> or <c>[]</c>.</summary>
     public bool IsBodyNegative { get; private set; }
+
+    /// <summary>The start of the last response's body, up to the end of its first chunk. Empty for status 200.</summary>
+    public string ErrorBody { get; private set; } = "";
 
     public ValueTask SendAsync(ReadOnlyMemory<byte> request, CancellationToken cancellation) => stream.WriteAsync(request, cancellation);
 
@@ -26,8 +31,14 @@ internal sealed class BenchConnection(Stream stream) : IDisposable
         while ((headEnd = _buffer.AsSpan(_start, _end - _start).IndexOf("\r\n\r\n"u8)) < 0) await FillAsync(cancellation);
         BenchResponse response = ReadHead(_buffer.AsSpan(_start, headEnd + 2), out long? length);
         _start += headEnd + 4;
-        if (length is { } whole) await SkipAsync(whole, isFirst: true, cancellation);
-        else await SkipPiecesAsync(cancellation);
+        long piece = length ?? await ReadPieceSizeAsync(cancellation);
+        int start = (int)Math.Min(response.IsGood ? 2 : ErrorBodyMax, piece);
+        while (_end - _start < start) await FillAsync(cancellation);
+        IsBodyNegative = _buffer.AsSpan(_start, start) is [(byte)'f', (byte)'a', ..] or [(byte)'[', (byte)']', ..];
+        ErrorBody = response.IsGood ? "" : Encoding.UTF8.GetString(_buffer, _start, start);
+        for (; length is null && piece > 0; piece = await ReadPieceSizeAsync(cancellation)) await SkipAsync(piece + 2, cancellation);
+        // The last chunk is followed by an empty line.
+        await SkipAsync(length ?? 2, cancellation);
         return response;
     }
 
@@ -58,29 +69,18 @@ internal sealed class BenchConnection(Stream stream) : IDisposable
     private static bool Is(ReadOnlySpan<byte> line, ReadOnlySpan<byte> name) =>
         line.Length > name.Length && Ascii.EqualsIgnoreCase(line[..name.Length], name);
 
-    private async ValueTask SkipPiecesAsync(CancellationToken cancellation)
+    private async ValueTask<long> ReadPieceSizeAsync(CancellationToken cancellation)
     {
-        for (bool isFirst = true; ; isFirst = false)
-        {
-            int end;
-            while ((end = _buffer.AsSpan(_start, _end - _start).IndexOf("\r\n"u8)) < 0) await FillAsync(cancellation);
-            if (!Utf8Parser.TryParse(_buffer.AsSpan(_start, end), out long length, out _, 'x'))
-                throw new IOException("the server sent a chunked body without chunk sizes");
-            _start += end + 2;
-            await SkipAsync(length + 2, isFirst, cancellation);
-            if (length == 0) return;
-        }
+        int end;
+        while ((end = _buffer.AsSpan(_start, _end - _start).IndexOf("\r\n"u8)) < 0) await FillAsync(cancellation);
+        if (!Utf8Parser.TryParse(_buffer.AsSpan(_start, end), out long length, out _, 'x') || length < 0)
+            throw new IOException("the server sent a chunked body without chunk sizes");
+        _start += end + 2;
+        return length;
     }
 
-    private async ValueTask SkipAsync(long length, bool isFirst, CancellationToken cancellation)
+    private async ValueTask SkipAsync(long length, CancellationToken cancellation)
     {
-        if (isFirst)
-        {
-            int start = (int)Math.Min(2, length);
-            while (_end - _start < start) await FillAsync(cancellation);
-            IsBodyNegative = _buffer.AsSpan(_start, start) is [(byte)'f', (byte)'a'] or [(byte)'[', (byte)']'];
-        }
-
         while (length > _end - _start)
         {
             length -= _end - _start;

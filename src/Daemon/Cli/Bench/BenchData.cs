@@ -104,6 +104,18 @@ internal sealed class BenchData
         return null;
     }
 
+    /// <returns>Whether there were any.</returns>
+    public async Task<bool> RemoveNodesAsync()
+    {
+        QueryText query = new QueryText().Add("node-meta", $"{OwnerMetaKey}:{Name}").Add("consistent");
+        string[] nodes = BenchTarget.Parse(await _target.GetAsync("/v1/catalog/nodes", query), "list the test nodes", root => root.Items()
+            .Where(node => node.Field("Meta").Text(OwnerMetaKey) == Name).Select(static node => node.Text("Node"))
+            .Where(node => node.StartsWith(Name + "-", StringComparison.Ordinal)).ToArray());
+        await ForEachAsync(nodes, node => _target.PutAsync(
+            $"deregister {node}", "/v1/catalog/deregister", Encoding.UTF8.GetBytes("{" + _target.FormatCatalogFields(node) + "}")));
+        return nodes.Length > 0;
+    }
+
     private static async Task<string[]> ListKeysAsync(BenchTarget target, string prefix, QueryText query)
     {
         Reply reply = await target.GetAsync(BenchTarget.GetKeyPath(prefix), query.Add("keys"));
@@ -134,18 +146,6 @@ internal sealed class BenchData
         // The next heartbeat replaces a failed one. The workload reports the cluster's errors.
         for (long beat = 1; await Task.WhenAny(_removing.Task, Task.Delay(s_heartbeat)) != _removing.Task; beat++)
             await WriteMarkerAsync(beat);
-    }
-
-    /// <returns>Whether there were any.</returns>
-    private async Task<bool> RemoveNodesAsync()
-    {
-        QueryText query = new QueryText().Add("node-meta", $"{OwnerMetaKey}:{Name}").Add("consistent");
-        string[] nodes = BenchTarget.Parse(await _target.GetAsync("/v1/catalog/nodes", query), "list the test nodes", root => root.Items()
-            .Where(node => node.Field("Meta").Text(OwnerMetaKey) == Name).Select(static node => node.Text("Node"))
-            .Where(node => node.StartsWith(Name + "-", StringComparison.Ordinal)).ToArray());
-        await ForEachAsync(nodes, node => _target.PutAsync(
-            $"deregister {node}", "/v1/catalog/deregister", Encoding.UTF8.GetBytes("{" + _target.FormatCatalogFields(node) + "}")));
-        return nodes.Length > 0;
     }
 
     /// <returns>Whether there were any.</returns>

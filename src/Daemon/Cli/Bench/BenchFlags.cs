@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using Consul.Fast.Daemon.Config.Flags;
+using Consul.Fast.Daemon.Http;
 using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Bench;
@@ -9,14 +10,16 @@ namespace Consul.Fast.Daemon.Cli.Bench;
 internal sealed class BenchFlags(FlagSet flags)
 {
     private const int ConnectionsMax = 10_000, WatchersMax = 100_000, RateMax = 10_000_000, FirstRampRate = 1000;
+    private const int OnDemandMax = 4096, OnDemandValueBytesMax = 256 << 20;
     private const long Second = 1_000_000_000, DurationMax = 1000 * 3600 * Second;
     private const string Workloads = "get, put, path, health, dns, lock, mixed, watch or clients";
 
     private readonly Flag<string> _work = flags.String("work", $"The workload: {Workloads}.", "get");
     private readonly Flag<string> _path =
         flags.String("path", "The API path to read with -work=path, such as /v1/health/service/web?passing.");
-    private readonly Flag<long> _connections =
-        flags.Int("connections", "Number of connections, each with one request in flight, or of watchers or simulated clients.", 64);
+    private readonly Flag<long> _connections = flags.Int(
+        "connections", "Number of connections, each with one request in flight, or of watchers or simulated clients. "
+        + "Without this flag, a run with a rate opens more connections on demand.", 64);
     private readonly Flag<long> _duration = flags.Duration("duration", "Duration of the benchmark, or of each step of -ramp.", 10 * Second);
     private readonly Flag<long> _grace = flags.Duration(
         "grace", "How long responses still count after the end. Overdue requests are still sent during its first quarter.", 2 * Second);
@@ -27,11 +30,16 @@ internal sealed class BenchFlags(FlagSet flags)
         flags.Strings("pid", "Process `id` of a local server whose CPU time and memory to report. May be repeated.");
     private readonly Flag<string> _format = flags.String("format", "Output format {pretty|json}.", "pretty");
     private readonly Flag<string> _chart = flags.String("chart", "Also write an SVG latency chart to this `file`.");
+    private readonly Flag<string> _baseline =
+        flags.String("baseline", "Compares the results with an earlier report in this `file`, which -format=json has printed.");
+    private readonly Flag<List<string>> _sources = flags.Strings(
+        "source-addr", "Connects from this local IP `address`, or from those of a range such as 127.0.1.0/24. May be repeated.");
     private readonly Flag<string> _prefix = flags.String("prefix", "Writes the test keys under this `folder` instead of at the top level.");
     private readonly Flag<string> _dnsAddress =
         flags.String("dns-addr", "The `address` for -work=dns, as IP:PORT. The default is the agent's DNS address.");
-    private readonly Flag<bool> _ramp =
-        flags.Bool("ramp", "Doubles -rate, or -connections for watch and clients, until a step has errors, an election or a high p99.");
+    private readonly Flag<bool> _ramp = flags.Bool(
+        "ramp", "Doubles -rate, or -connections for watch and clients, until a step has errors, an election or a high p99. "
+        + "Up to three further steps bisect the last one.");
     private readonly Flag<long> _rampMax = flags.Int("ramp-max", "The highest rate, or number of watchers or clients, that -ramp tries.");
     private readonly Flag<long> _maxP99 =
         flags.Duration("max-p99", "Fails a run or step whose p99 is higher. The default is 1s with -ramp, and otherwise no limit.");
@@ -39,11 +47,25 @@ internal sealed class BenchFlags(FlagSet flags)
         flags.Bool("ignore-history", "Runs although a history rule covers the test keys. Other keys can lose their previous versions.");
     private readonly Flag<bool> _cleanup = flags.Bool("cleanup", "Measures nothing, and removes what killed runs have left under -prefix.");
 
+    private IPAddress[] _sourceAddresses = [];
+
     public string Work => _work.Value;
 
     public string Path => _path.Value;
 
     public int Connections => (int)_connections.Value;
+
+    /// <summary>Whether <see cref="Connections"/> is only the number that a step starts with.</summary>
+    public bool ConnectsOnDemand => !IsFanOut && !_connections.IsSet && FirstLoad > 0;
+
+    /// <summary>The most connections of a workload of requests. Each connection that writes keys has its own copy of a value.</summary>
+    public int RequestConnectionsMax =>
+        ConnectsOnDemand ? Math.Min(OnDemandMax, OnDemandValueBytesMax / Math.Max(1, ValueSize)) : Connections;
+
+    /// <summary>The most connections of the run; null for a ramp of watchers or clients that has no maximum.</summary>
+    public long? ConnectionsNeeded => !IsFanOut ? RequestConnectionsMax : IsRamp && !_rampMax.IsSet ? null : LastLoad;
+
+    public IPAddress[] Sources => _sourceAddresses;
 
     public TimeSpan Duration => GoDuration.ToTimeSpan(_duration.Value);
 
@@ -55,12 +77,17 @@ internal sealed class BenchFlags(FlagSet flags)
 
     public string Chart => _chart.Value;
 
+    public string Baseline => _baseline.Value;
+
     /// <summary>Empty, or a folder with a trailing slash.</summary>
     public string Prefix => _prefix.Value.Trim('/') is { Length: > 0 } folder ? folder + "/" : "";
 
     public IPEndPoint? DnsAddress => IPEndPoint.TryParse(_dnsAddress.Value, out IPEndPoint? address) && address.Port > 0 ? address : null;
 
     public bool IsRamp => _ramp.Value;
+
+    /// <summary>False for a single run of <c>-work=path</c>, which may address any HTTP server.</summary>
+    public bool NeedsAgent => IsRamp || Work != "path";
 
     public bool IgnoresHistory => _ignoreHistory.Value;
 
@@ -85,6 +112,23 @@ internal sealed class BenchFlags(FlagSet flags)
 
     private string Processes => string.Join(',', _processes.Value);
 
+    /// <summary>Lists the flags that affect the results, with their effective values.</summary>
+    public IEnumerable<KeyValuePair<string, string>> ListSettings()
+    {
+        yield return new(_work.Name, Work);
+        if (Path.Length > 0) yield return new(_path.Name, LogUrl.Redact(Path));
+        if (!ConnectsOnDemand) yield return new(_connections.Name, $"{Connections}");
+        if (!IsFanOut) yield return new(_rate.Name, $"{FirstLoad}");
+        yield return new(_duration.Name, GoDuration.Format(Duration));
+        yield return new(_grace.Name, GoDuration.Format(Grace));
+        if (Work is "get" or "put" or "mixed" or "watch") yield return new(_valueSize.Name, $"{ValueSize}");
+        if (IsRamp) yield return new(_ramp.Name, "true");
+        if (_rampMax.IsSet) yield return new(_rampMax.Name, $"{LastLoad}");
+        if (MaxP99 < long.MaxValue) yield return new(_maxP99.Name, GoDuration.Format(MaxP99));
+        if (_dnsAddress.IsSet) yield return new(_dnsAddress.Name, _dnsAddress.Value);
+        if (_sources.IsSet) yield return new(_sources.Name, string.Join(',', _sources.Value));
+    }
+
     /// <returns>The error, or null.</returns>
     public string? Validate()
     {
@@ -99,7 +143,9 @@ internal sealed class BenchFlags(FlagSet flags)
         if (_dnsAddress.IsSet && (Work != "dns" || DnsAddress is null)) return "-dns-addr needs -work=dns, and must be IP:PORT";
         if (IsFanOut && _rate.Value != 0) return $"-work={Work} has no rate; set its load with -connections";
         if (_rampMax.IsSet && !IsRamp) return "-ramp-max needs -ramp";
-        return CheckDuration(_duration) ?? CheckDuration(_grace) ?? CheckDuration(_maxP99)
+        if (_sources.IsSet && Work == "dns") return "-source-addr has no use with -work=dns, which opens no connections";
+        return SourceAddresses.Parse(_sources.Value, out _sourceAddresses)
+            ?? CheckDuration(_duration) ?? CheckDuration(_grace) ?? CheckDuration(_maxP99)
             ?? CheckRange(_connections, 1, IsFanOut ? WatchersMax : ConnectionsMax) ?? CheckRange(_rate, IsRamp ? 1 : 0, RateMax)
             ?? CheckRange(_valueSize, 0, 512 * 1024) ?? CheckRange(_rampMax, FirstLoad, LoadMax);
     }

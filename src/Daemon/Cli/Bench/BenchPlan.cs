@@ -13,6 +13,12 @@ internal sealed record BenchPlan
 
     /// <summary>The total requests per second across all connections, or 0 for no limit.</summary>
     public long Rate { get; init; }
+
+    /// <summary>
+    /// Opens up to that many further connections, while requests are overdue. Returns none at a limit, or if it is canceled. Null for a
+    /// fixed number of connections.
+    /// </summary>
+    public Func<int, CancellationToken, Task<IReadOnlyList<BenchExchange>>>? AddConnections { get; init; }
 }
 
 /// <summary>Sends one request and receives its response. Returns the reason if the response is not a success, or null.</summary>

@@ -1,3 +1,5 @@
+using Consul.Fast.Daemon.Json;
+
 namespace Consul.Fast.Daemon.Cli.Bench;
 
 /// <summary>The measurements of one step.</summary>
@@ -18,6 +20,15 @@ internal sealed record BenchResult(int Connections, long Rate, BenchTally Tally,
     /// <summary>Why the step did not hold, or null.</summary>
     public string? Problem { get; init; }
 
+    /// <summary>If the generator had too few connections for the rate, a clause that says so and names the remedy.</summary>
+    public string? ConnectionLimit { get; init; }
+
+    /// <summary>What the servers reported at the end; null for a step of a ramp that held.</summary>
+    public BenchCause? Cause { get; init; }
+
+    /// <summary>The time on the <see cref="LatencyTimeline"/> at which the step began to connect.</summary>
+    public TimeSpan Start { get; init; }
+
     /// <summary>What a ramp raises.</summary>
     public long Load => Changes is null ? Rate : Connections;
 
@@ -33,9 +44,14 @@ internal sealed record ClientFigures(int Added, TimeSpan ConnectTime, int Lost);
 
 /// <summary>The results of a benchmark, which has at least one step.</summary>
 /// <param name="Unit">The unit of the steps' load.</param>
+/// <param name="Steps">In the order of their loads.</param>
 /// <param name="Summary">The concluding sentence of a ramp; null without <c>-ramp</c>.</param>
 internal sealed record BenchOutcome(string Title, string Unit, IReadOnlyList<BenchResult> Steps, string? Summary)
 {
     /// <summary>The last step that held, or else the only step.</summary>
     public BenchResult Best => Steps.LastOrDefault(static step => step.Problem is null) ?? Steps[0];
+
+    public BenchSetup? Setup { get; init; }
+
+    public BenchTimeline? Timeline { get; init; }
 }

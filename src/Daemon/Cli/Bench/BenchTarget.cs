@@ -1,5 +1,10 @@
+using System.Globalization;
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Telemetry.Load.Core;
+using Consul.Fast.Daemon.Text;
+using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cli.Bench;
 
@@ -11,7 +16,13 @@ internal sealed class BenchTarget(ConsulClient client, BenchFlags flags, bool is
 {
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
+    private static readonly TimeSpan s_descriptionTimeout = TimeSpan.FromSeconds(2), s_surveyTimeout = TimeSpan.FromSeconds(10);
+
+    private Task<BenchAgent?>? _agent;
+
     public ConsulClient Client => client;
+
+    public AgentAddress Address => client.Address;
 
     public BenchFlags Flags => flags;
 
@@ -25,6 +36,42 @@ internal sealed class BenchTarget(ConsulClient client, BenchFlags flags, bool is
     public static T Parse<T>(Reply reply, string action, Func<JsonElement, T> read)
         where T : class => reply.TryRead(read, out T? value, out string error) ? value
         : throw new CallFailedException($"failed to {action}: {error}", isRetryable: reply.Status is 429 or >= 500);
+
+    /// <summary>Calls <see cref="BenchAgent.ReadAsync"/> once.</summary>
+    public Task<BenchAgent?> ReadAgentAsync(bool isRequired) => _agent ??= BenchAgent.ReadAsync(this, isRequired);
+
+    /// <summary>Describes the agent and the settings for the report of a finished benchmark.</summary>
+    public async Task<BenchSetup> DescribeAsync(DateTimeOffset start)
+    {
+        BenchAgent? agent = await FindAgentAsync();
+        IEnumerable<KeyValuePair<string, string>> settings = flags.ListSettings();
+        return new BenchSetup(
+            agent?.Product ?? "", agent?.Version ?? "", Address.SocketPath is { } path ? $"unix://{path}" : Address.Show(Address.Prefix),
+            client.Settings.Datacenter is { Length: > 0 } name ? name : agent?.Datacenter ?? "",
+            start.UtcDateTime.ToString("s", CultureInfo.InvariantCulture) + "Z", ConsulVersion.Product,
+            SortedMap<string>.Create(isStale ? settings.Append(new("stale", "true")) : settings));
+    }
+
+    /// <summary>Queries the servers for what limits them. Returns null if the run was interrupted, or if the target is no agent.</summary>
+    public async Task<BenchCause?> FindCauseAsync()
+    {
+        if (Interrupted.IsCancellationRequested) return null;
+        if (!flags.NeedsAgent && await FindAgentAsync() is not { Product.Length: > 0 }) return null;
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(Interrupted);
+        timeout.CancelAfter(s_surveyTimeout);
+        try
+        {
+            (IReadOnlyList<Bottleneck> found, string? error) =
+                await LoadSurvey.FindBottlenecksAsync(client, LoadPeriod.Recent, timeout.Token);
+            return new BenchCause(
+                [.. found.Select(static each => new BenchBottleneck($"{each.Kind}", each.Cause, each.Remedy))], error ?? "");
+        }
+        catch (OperationCanceledException)
+        {
+            return Interrupted.IsCancellationRequested ? null
+                : new BenchCause([], $"the servers did not report their load within {s_surveyTimeout.TotalSeconds} s");
+        }
+    }
 
     /// <summary>Returns the response whatever its status.</summary>
     public async Task<Reply> SendAsync(HttpMethod method, string path, QueryText? query = null, byte[]? body = null)
@@ -53,4 +100,16 @@ internal sealed class BenchTarget(ConsulClient client, BenchFlags flags, bool is
         $"\"Datacenter\":\"{JsonEncodedText.Encode(client.Settings.Datacenter)}\",\"Node\":\"{JsonEncodedText.Encode(node)}\"";
 
     public void Warn(string warning) => client.Warned?.Invoke(warning);
+
+    /// <summary>Returns null instead of failing or waiting for long, because a server that was not queried yet may be no agent.</summary>
+    private async Task<BenchAgent?> FindAgentAsync()
+    {
+        if (_agent is null && !Interrupted.IsCancellationRequested)
+        {
+            Task reading = ReadAgentAsync(isRequired: false);
+            await reading.WaitAsync(s_descriptionTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        return _agent is { IsCompletedSuccessfully: true } ? await _agent : null;
+    }
 }

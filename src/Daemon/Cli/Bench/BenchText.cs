@@ -1,3 +1,6 @@
+using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Text;
+
 namespace Consul.Fast.Daemon.Cli.Bench;
 
 /// <summary>Formats a benchmark's results for a terminal.</summary>
@@ -8,17 +11,34 @@ internal static class BenchText
     private static readonly double[] s_shares = [0.5, 0.9, 0.99, 0.999, 0.9999];
 
     public static string Format(BenchOutcome outcome) => outcome.Summary is null
-        ? string.Join('\n', FormatRun(outcome.Title, outcome.Best))
-        : $"{outcome.Title}\n\n{FormatSteps(outcome)}\n\n{outcome.Summary}";
+        ? $"{FormatTitle(outcome.Title, outcome.Best)}\n\n{FormatSetup(outcome.Setup)}{string.Join('\n', FormatRun(outcome.Best))}"
+        : $"{outcome.Title}\n\n{FormatSetup(outcome.Setup)}{FormatSteps(outcome)}\n\n{outcome.Summary}";
+
+    public static string FormatProduct(BenchSetup setup) =>
+        setup.Product.Length == 0 ? "unknown product" : $"{setup.Product} {setup.Version}";
+
+    public static string FormatAddress(BenchSetup setup) => setup.Address + (setup.Datacenter.Length > 0 ? $" ({setup.Datacenter})" : "");
 
     public static string FormatRounded(long nanoseconds) =>
         nanoseconds < 10_000_000 ? $"{nanoseconds / 1e6:0.0} ms" : $"{nanoseconds / 1e6:N0} ms";
 
-    private static IEnumerable<string> FormatRun(string title, BenchResult run)
+    private static string FormatTitle(string title, BenchResult run)
+    {
+        string pace = run.Changes is not null ? "" : run.Rate == 0 ? "as fast as possible, " : $"at {run.Rate} per second, ";
+        return $"{title}, {run.Connections} connections, {pace}{run.Usage.Elapsed.TotalSeconds:F1} s";
+    }
+
+    private static string FormatSetup(BenchSetup? setup)
+    {
+        if (setup is null) return "";
+        IEnumerable<string> flags = setup.Settings?.Select(static setting => $"-{setting.Key}={setting.Value}") ?? [];
+        return $"target    {TerminalText.Escape($"{FormatProduct(setup)} at {FormatAddress(setup)}")}\n"
+            + $"date      {setup.Date}\nsettings  {string.Join(' ', flags)}\n\n";
+    }
+
+    private static IEnumerable<string> FormatRun(BenchResult run)
     {
         (BenchTally tally, StepUsage usage) = (run.Tally, run.Usage);
-        string pace = run.Changes is not null ? "" : run.Rate == 0 ? "as fast as possible, " : $"at {run.Rate} per second, ";
-        yield return $"{title}, {run.Connections} connections, {pace}{usage.Elapsed.TotalSeconds:F1} s\n";
         if (run.Clients is not null) yield return $"connected {run.Clients.Added} clients in {run.Clients.ConnectTime.TotalSeconds:F1} s";
         yield return run.Changes is null ? $"answered  {tally.Successes} requests, {run.PerSecond:F0} per second"
             : $"delivered {tally.Successes} updates of {run.Changes.Count} changes";
@@ -33,6 +53,10 @@ internal static class BenchText
             yield return $"all       reached in {FormatExact(changes.At(0.5))} (median), {FormatExact(changes.Max)} (slowest)";
         if (run.Clients is not null) yield return $"lost      {run.Clients.Lost} sessions";
         if (run.Elections is { } elections) yield return $"elections {elections}";
+        foreach (BenchBottleneck found in run.Cause?.Bottlenecks ?? [])
+            yield return $"cause     {TerminalText.Escape($"{found.Cause}. {found.Remedy}.")}";
+        if (run is { Problem: not null, Cause.Error: { Length: > 0 } error })
+            yield return $"cause     unknown: {TerminalText.Escape(error)}";
         if (tally.Successes == 0) yield break;
         if (usage.Servers is { } servers)
         {
@@ -42,6 +66,7 @@ internal static class BenchText
 
         yield return $"client    {usage.OwnCpu.TotalMicroseconds / tally.Successes:F1} us of CPU per request";
         if (usage.IsGeneratorLimited) yield return $"warning   {GeneratorLimit}, so the cluster may be faster; run it on another host";
+        if (run.ConnectionLimit is not null) yield return $"warning   {run.ConnectionLimit}";
     }
 
     private static string FormatSteps(BenchOutcome outcome)
@@ -56,6 +81,7 @@ internal static class BenchText
             ("longest", static step => FormatRounded(step.Tally.Latencies.Max)),
             ("elections", static step => $"{step.Elections}"),
         ];
+        if (outcome.Best.Changes is null) columns.Add(("connections", static step => $"{step.Connections:N0}"));
         if (outcome.Best.Clients is not null)
         {
             columns.Add(("connected in", static step => $"{step.Clients?.ConnectTime.TotalSeconds:F1} s"));

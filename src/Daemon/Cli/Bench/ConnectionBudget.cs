@@ -13,14 +13,30 @@ internal sealed record ConnectionBudget(long Connections, string Reason)
 
     private const int OwnFiles = 128;
 
+    /// <summary>The watchers or clients for which a remedy is calculated, if a ramp has no maximum.</summary>
+    private const int SuggestedLoad = 10_000;
+
     public static ConnectionBudget? ForOpenFiles() => CurrentPlatform.Host.ReadLimit(ProcessLimit.OpenFiles) is > 0 and long limit
         ? new(Math.Max(1, limit - OwnFiles), $"the open file limit is {limit}; raise it with \"ulimit -n\"") : null;
 
-    public static ConnectionBudget? ForHttp(long limit) => limit <= 0 ? null : new(
-        GetShare(limit), $"the agent accepts {limit} connections from this host, and other programs need some; raise {HttpSetting}");
+    public static ConnectionBudget? ForHttp(long limit, BenchFlags flags) => limit <= 0 ? null : Create(
+        limit, agents: 1, flags, $"the agent accepts {limit} connections from one address, and other programs need some",
+        static value => $"reload the agent with the value {value} for {HttpSetting}");
 
-    public static ConnectionBudget? ForRpc(long limit, int servers) => limit <= 0 ? null : new(
-        GetShare(limit) * servers, $"each server accepts {limit} connections from this host, and its agent needs some; raise {RpcSetting}");
+    public static ConnectionBudget? ForRpc(long limit, int servers, BenchFlags flags) => limit <= 0 ? null : Create(
+        limit, servers, flags, $"each server accepts {limit} connections from one address, and its agent needs some",
+        static value => $"reload all servers with the value {value} for {RpcSetting}");
+
+    private static ConnectionBudget Create(long limit, int agents, BenchFlags flags, string cause, Func<long, string> describeSetting)
+    {
+        long perAddress = GetShare(limit) * agents, addresses = Math.Max(1, flags.Sources.Length), allowed = perAddress * addresses;
+        long wanted = flags.ConnectionsNeeded ?? Math.Max(SuggestedLoad, 2 * allowed), value = Divide(wanted, agents * addresses);
+        while (GetShare(value) * agents * addresses < wanted) value++;
+        return new(allowed, $"{cause}; for {wanted:N0} connections, pass {Divide(wanted, perAddress):N0} addresses with -source-addr, "
+            + $"or {describeSetting(value)}");
+
+        static long Divide(long total, long parts) => (total + parts - 1) / parts;
+    }
 
     /// <summary>Leaves a tenth of a limit, but at least 10 and at most 100 connections.</summary>
     private static long GetShare(long limit) => Math.Max(1, limit - Math.Clamp(limit / 10, 2 * Spare, 100));

@@ -23,7 +23,7 @@ internal sealed class HttpChannel(Func<CancellationToken, Task<Stream>> connect)
             await _connection!.SendAsync(request, cancellation);
             LastResponse = await _connection.ReceiveAsync(cancellation);
             isReusable = !LastResponse.Closes;
-            if (!LastResponse.IsGood) return $"status {LastResponse.Status}";
+            if (!LastResponse.IsGood) return Rejection.Describe(LastResponse.Status, _connection.ErrorBody);
             return needsResult && _connection.IsBodyNegative ? "status 200 with false or an empty list" : null;
         }
         finally

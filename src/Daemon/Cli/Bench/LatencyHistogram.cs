@@ -26,6 +26,17 @@ internal sealed class LatencyHistogram
         _counts[GetStep((ulong)nanoseconds)] += count;
     }
 
+    public void Add(LatencyHistogram other)
+    {
+        Count += other.Count;
+        _sum += other._sum;
+        Max = Math.Max(Max, other.Max);
+        for (int step = 0; step < _counts.Length; step++) _counts[step] += other._counts[step];
+    }
+
+    /// <summary>Returns <see cref="At"/> in the unit and precision of a report.</summary>
+    public double GetMicroseconds(double share) => Math.Round(At(share) / 1000.0, 1);
+
     /// <summary>Returns the latency at the given quantile in nanoseconds, or 0 if the histogram is empty.</summary>
     public long At(double share)
     {

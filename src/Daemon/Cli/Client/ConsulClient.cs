@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Sockets;
 using System.Security.Authentication;
@@ -11,6 +12,7 @@ using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Text;
+using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Daemon.Cli.Client;
 
@@ -49,6 +51,8 @@ internal sealed class ConsulClient : IDisposable
     public Action<string>? Warned { get; set; }
 
     public ClientSettings Settings { get; }
+
+    public AgentAddress Address => _address;
 
     /// <summary>The ACL token, from whichever flag, variable or file takes precedence.</summary>
     public string Token => _token;
@@ -96,7 +100,7 @@ internal sealed class ConsulClient : IDisposable
             {
                 Stream stream = address.SocketPath is { } path
                     ? await ConnectAsync(path, cancellation)
-                    : await ConnectAsync(address.Dialled(call.DnsEndPoint.Host, call.DnsEndPoint.Port), cancellation);
+                    : await ConnectAsync(address.Dialled(call.DnsEndPoint.Host, call.DnsEndPoint.Port), source: null, cancellation);
                 return ownHandshake ? await tls.HandshakeAsync(stream, cancellation) : stream;
             },
         };
@@ -170,8 +174,9 @@ internal sealed class ConsulClient : IDisposable
     }
 
     /// <summary>Opens a raw connection, owned by the caller, for sending <see cref="RequestBytes"/>. Proxies are not used.</summary>
+    /// <param name="source">The local address of a TCP connection; null lets the OS choose.</param>
     /// <exception cref="IOException">The connection failed. The message is suitable for the user.</exception>
-    public async Task<Stream> OpenAsync(CancellationToken cancellation)
+    public async Task<Stream> OpenAsync(IPAddress? source, CancellationToken cancellation)
     {
         Uri uri = _address.GetUri("/");
         (string host, string port) = _address.Dialled(uri.Host, uri.Port);
@@ -181,7 +186,7 @@ internal sealed class ConsulClient : IDisposable
         {
             Stream stream = _address.SocketPath is { } path
                 ? await ConnectAsync(path, cancellation)
-                : await ConnectAsync((host, port), cancellation);
+                : await ConnectAsync((host, port), source, cancellation);
             if (_address.Scheme != "https") return stream;
             if (!_tls.HasOwnName) _tls.Options.TargetHost = host;
             return await _tls.HandshakeAsync(stream, limit.Token);
@@ -301,10 +306,17 @@ internal sealed class ConsulClient : IDisposable
         return wrong < 0;
     }
 
-    private static async ValueTask<Stream> ConnectAsync((string Host, string Port) target, CancellationToken cancellation)
+    private static async ValueTask<Stream> ConnectAsync(
+        (string Host, string Port) target, IPAddress? source, CancellationToken cancellation)
     {
         if (!ushort.TryParse(target.Port, out ushort port)) throw new DialException($"dial tcp: address {target.Port}: invalid port");
-        return new NetworkStream(await Dialer.ConnectAsync(target.Host, port, cancellation), ownsSocket: true);
+        if (source is null) return new NetworkStream(await Dialer.ConnectAsync(target.Host, port, cancellation), ownsSocket: true);
+        IReadOnlyList<IPAddress> all =
+            target.Host.Length == 0 ? [IPAddress.Loopback] : await Dialer.ResolveAsync(target.Host, cancellation);
+        IPAddress address = all.FirstOrDefault(each => each.AddressFamily == source.AddressFamily)
+            ?? throw new DialException($"dial tcp: {target.Host} has no address of the same IP version as {source}");
+        ITcpSocket socket = await SystemNetwork.Instance.ConnectAsync(new IPEndPoint(address, port), source, cancellation);
+        return new NetworkStream(socket.Native!, ownsSocket: true);
     }
 
     private static async ValueTask<Stream> ConnectAsync(string path, CancellationToken cancellation)

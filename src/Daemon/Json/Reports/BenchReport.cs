@@ -6,7 +6,7 @@ namespace Consul.Fast.Daemon.Json;
 /// <param name="Rate">The target rate in requests per second; 0 for unlimited.</param>
 /// <param name="Requests">The successful requests, or the updates that watchers or clients received.</param>
 /// <param name="ServerCpuMicrosecondsPerRequest">Omitted if the server process was not specified.</param>
-[ConsulStruct]
+[ConsulStruct(Lenient = true)]
 internal sealed record BenchReport(
     string Work,
     long Connections,
@@ -20,8 +20,20 @@ internal sealed record BenchReport(
     [property: Field(OmitEmpty = true)] long ServerMemoryBytes,
     double ClientCpuMicrosecondsPerRequest)
 {
+    /// <summary>Absent in the steps of a ramp, and in the reports of release 0.3.0.</summary>
+    [Field(OmitEmpty = true)]
+    public BenchSetup? Setup { get; init; }
+
     /// <summary>Whether the command itself was short of CPU time.</summary>
     public bool GeneratorLimited { get; init; }
+
+    /// <summary>Says why the command had too few connections for the rate, if it did.</summary>
+    [Field(OmitEmpty = true)]
+    public string ConnectionLimit { get; init; } = "";
+
+    /// <summary>The time on the timeline at which the run or step began.</summary>
+    [Field(OmitEmpty = true)]
+    public double StartSeconds { get; init; }
 
     [Field(OmitEmpty = true)]
     public int? Elections { get; init; }
@@ -29,6 +41,10 @@ internal sealed record BenchReport(
     /// <summary>Why the run or step failed.</summary>
     [Field(OmitEmpty = true)]
     public string Problem { get; init; } = "";
+
+    /// <summary>Absent in the steps of a ramp that held.</summary>
+    [Field(OmitEmpty = true)]
+    public BenchCause? Cause { get; init; }
 
     [Field(OmitEmpty = true)]
     public BenchChanges? Changes { get; init; }
@@ -39,26 +55,57 @@ internal sealed record BenchReport(
     /// <summary>If present, the other fields describe the last step that held, or else the first step.</summary>
     [Field(OmitEmpty = true)]
     public BenchRamp? Ramp { get; init; }
+
+    /// <summary>Covers all steps. Absent where <see cref="Setup"/> is.</summary>
+    [Field(OmitEmpty = true)]
+    public BenchTimeline? Timeline { get; init; }
 }
+
+/// <summary>What a benchmark measured, when and how.</summary>
+/// <param name="Product">The agent's product; empty, like its version, if the agent did not report it.</param>
+/// <param name="Date">The start, in RFC 3339.</param>
+/// <param name="Settings">The effective values of the flags that affect the results.</param>
+[ConsulStruct(Lenient = true)]
+internal sealed record BenchSetup(
+    string Product, string Version, string Address, string Datacenter, string Date, string BenchVersion, SortedMap<string>? Settings);
+
+/// <summary>What limited the servers at the end of a run or step.</summary>
+/// <param name="Bottlenecks">The likeliest root cause comes first.</param>
+/// <param name="Error">Why the servers' figures are unknown.</param>
+[ConsulStruct(Lenient = true)]
+internal sealed record BenchCause(IReadOnlyList<BenchBottleneck> Bottlenecks, [property: Field(OmitEmpty = true)] string Error);
+
+[ConsulStruct(Lenient = true)]
+internal sealed record BenchBottleneck(string Kind, string Cause, string Remedy);
+
+/// <summary>The results over time, in seconds since the start.</summary>
+/// <param name="Intervals">Those in which a request was due.</param>
+[ConsulStruct(Lenient = true)]
+internal sealed record BenchTimeline(double IntervalSeconds, IReadOnlyList<BenchInterval> Intervals, IReadOnlyList<double> ElectionSeconds);
+
+[ConsulStruct(Lenient = true)]
+internal sealed record BenchInterval(
+    double StartSeconds, long Requests, long Failures, double P50Microseconds, double P99Microseconds, double MaxMicroseconds);
 
 /// <summary>The changes that reached all watchers or clients.</summary>
 /// <param name="ServerCpuMicrosecondsPerUpdate">Counts only the time between a change and its last delivery.</param>
-[ConsulStruct]
+[ConsulStruct(Lenient = true)]
 internal sealed record BenchChanges(
     long Count, BenchTimes? ReachedAllMicroseconds, [property: Field(OmitEmpty = true)] double ServerCpuMicrosecondsPerUpdate);
 
-[ConsulStruct]
+[ConsulStruct(Lenient = true)]
 internal sealed record BenchClients(long Added, double ConnectSeconds, long LostSessions);
 
 /// <param name="Held">The highest rate, or number of watchers or clients, that held; 0 if none did.</param>
-[ConsulStruct]
+[ConsulStruct(Lenient = true)]
 internal sealed record BenchRamp(long Held, string Summary, IReadOnlyList<BenchReport> Steps);
 
-[ConsulStruct]
-internal sealed record BenchFailure(string Reason, long Count);
+/// <param name="Message">For a reason such as <c>status 429</c>, the agent's most frequent message.</param>
+[ConsulStruct(Lenient = true)]
+internal sealed record BenchFailure(string Reason, long Count, [property: Field(OmitEmpty = true)] string Message);
 
 /// <summary>Latency statistics. P99.9 is the 99.9th percentile.</summary>
-[ConsulStruct]
+[ConsulStruct(Lenient = true)]
 internal sealed record BenchTimes(
     double Mean,
     double P50,

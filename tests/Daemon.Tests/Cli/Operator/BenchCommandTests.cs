@@ -41,6 +41,31 @@ public sealed class BenchCommandTests
     }
 
     [Theory]
+    [InlineData("127.0.0.2", 180, 6, 1100)]
+    [InlineData("127.0.0.2,127.0.1.0/30,127.0.1.1", 540, 6, 371)]
+    public async Task Limit_applies_to_each_source_address_and_names_the_value_to_set(string sources, int allowed, int needed, int value)
+    {
+        using StubAgent agent = new StubAgent().Respond("GET /v1/agent/self", """{"DebugConfig":{"HTTPMaxConnsPerClient":200}}""");
+
+        CliRun run = await agent.Run("bench", "-connections=1000", $"-source-addr={sources}");
+
+        Assert.EndsWith(
+            $"for 1,000 connections, pass {needed} addresses with -source-addr, or reload the agent with the value {value} for "
+            + $"limits.http_max_conns_per_client, or lower -connections to {allowed}\n", run.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Source_address_of_another_host_is_rejected_before_any_request()
+    {
+        using var agent = new StubAgent();
+
+        CliRun run = await agent.Run("bench", "-source-addr=192.0.2.1");
+
+        Assert.StartsWith("Error: cannot connect from 192.0.2.1: ", run.Error, StringComparison.Ordinal);
+        Assert.Empty(agent.Requests);
+    }
+
+    [Theory]
     [InlineData(64, 512, 6400)]
     [InlineData(1000, 512, 10_000)]
     [InlineData(10_000, 0, 10_000)]
@@ -221,6 +246,10 @@ public sealed class BenchCommandTests
     [InlineData("-work=path", "-path and -work=path must be used together, and the path must start with /v1/")]
     [InlineData("-connections=0", "-connections must be from 1 to 10000, not 0")]
     [InlineData("-pid=one", "-pid must be a comma-separated list of process IDs, not \"one\"")]
+    [InlineData("-source-addr=127.0.0.2,a", "-source-addr must list IP addresses, or IPv4 ranges from /32 to /22, not \"a\"")]
+    [InlineData("-source-addr=127.0.0.0/8", "-source-addr must list IP addresses, or IPv4 ranges from /32 to /22, not \"127.0.0.0/8\"")]
+    [InlineData("-source-addr=0.0.0.0", "-source-addr must list IP addresses, or IPv4 ranges from /32 to /22, not \"0.0.0.0\"")]
+    [InlineData("-work=dns -source-addr=127.0.0.2", "-source-addr has no use with -work=dns, which opens no connections")]
     [InlineData("-duration=0s", "-duration must be positive")]
     public async Task Invalid_flags_are_rejected_before_any_request(string flags, string error)
     {
@@ -275,14 +304,16 @@ public sealed class BenchCommandTests
             {
                 string body = ((i % 3) switch { 0 => "false", 1 => "[]", _ => "[{" }).PadRight(lengths[i])[..lengths[i]];
                 string piece = lengths[i] == 0 ? "" : $"{lengths[i]:X}\r\n{body}\r\n";
-                text.Append($"HTTP/1.1 200 OK\r\nX-Consul-Index: {i}\r\n")
+                text.Append($"HTTP/1.1 {200 + (i % 2)} OK\r\nX-Consul-Index: {i}\r\n")
                     .Append(inPieces ? $"Transfer-Encoding: chunked\r\n\r\n{piece}0\r\n\r\n" : $"Content-Length: {lengths[i]}\r\n\r\n{body}");
             }
 
             using var connection = new BenchConnection(new SlowStream(Encoding.ASCII.GetBytes(text.ToString()), step));
             for (int i = 0; i < lengths.Length; i++)
             {
-                Assert.Equal(new BenchResponse(200, (ulong)i, Closes: false), connection.ReceiveAsync(default).AsTask().GetAwaiter().GetResult());
+                BenchResponse response = connection.ReceiveAsync(default).AsTask().GetAwaiter().GetResult();
+                Assert.Equal(new BenchResponse(200 + (i % 2), (ulong)i, Closes: false), response);
+                Assert.Equal(response.IsGood ? 0 : lengths[i], connection.ErrorBody.Length);
                 Assert.Equal(i % 3 < 2 && lengths[i] > 1, connection.IsBodyNegative);
             }
         });

@@ -2,6 +2,7 @@ using System.Text;
 using Consul.Fast.Daemon.Cli.Bench;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
+using Consul.Fast.Daemon.Json;
 using CsCheck;
 
 namespace Consul.Fast.Daemon.Tests.Cli;
@@ -38,6 +39,79 @@ public sealed class BenchRunTests
         Assert.Equal([new("status 429", 15)], tally.Failures);
     }
 
+    /// <summary>No response is sent until the expected number of requests are in flight.</summary>
+    [Theory]
+    [InlineData(100, 20)]
+    [InlineData(5, 5)]
+    public async Task Overdue_requests_get_connections_up_to_a_limit(int limit, int expected)
+    {
+        var busy = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        int connections = 1, sent = 0;
+        var tally = new BenchTally();
+        var plan = new BenchPlan
+        {
+            Exchanges = [ExchangeAsync],
+            Duration = TimeSpan.FromHours(1),
+            Grace = TimeSpan.FromMinutes(2),
+            Rate = 200,
+            AddConnections = (count, _) =>
+            {
+                int added = busy.Task.IsCompleted ? 0 : Math.Min(count, limit - connections);
+                connections += added;
+                return Task.FromResult<IReadOnlyList<BenchExchange>>([.. Enumerable.Repeat<BenchExchange>(ExchangeAsync, added)]);
+            },
+        };
+        using var end = new CancellationTokenSource();
+
+        Task running = new BenchRun(plan, tally).ExecuteAsync(end.Token);
+        await busy.Task.WaitAsync(TimeSpan.FromSeconds(30));
+        await end.CancelAsync();
+        await running;
+
+        Assert.InRange(connections, expected, limit);
+        Assert.Equal((sent, 0), (tally.Successes, tally.Failures.Count));
+
+        async ValueTask<string?> ExchangeAsync(CancellationToken cancellation)
+        {
+            if (Interlocked.Increment(ref sent) == expected) busy.SetResult();
+            await busy.Task.WaitAsync(cancellation);
+            return null;
+        }
+    }
+
+    [Theory]
+    [InlineData(360, 200, 200, true)]
+    [InlineData(180, 200, 200, false)]
+    [InlineData(360, 5, 400, false)]
+    [InlineData(360, 2000, 2000, false)]
+    public void Connections_are_the_limit_only_if_they_are_busy_and_the_cluster_is_not(long rate, int fastest, int slowest, bool isLimited)
+    {
+        var tally = new BenchTally();
+        foreach (int time in (int[])[fastest, slowest]) tally.AddSuccess(s_second + TimeSpan.FromMilliseconds(time), queued: s_second);
+        var step = new BenchResult(Connections: 64, rate, tally, new StepUsage(s_second, default, default));
+
+        Assert.Equal(isLimited, RequestWorkload.IsConnectionLimited(step, maxP99: 1_000_000_000));
+    }
+
+    [Fact]
+    public void Timeline_of_any_length_is_bounded_and_complete() => Gen.Int[0, 3_600_000].Array[1, 300].Holds(static seconds =>
+    {
+        var timeline = new LatencyTimeline();
+        foreach (int second in seconds)
+        {
+            LatencyTimeline.Interval interval = timeline.GetInterval(second * s_second);
+            (interval.Successes, interval.Failures) = (interval.Successes + 1, interval.Failures + 2);
+            interval.Latencies.Add(second * 1000L);
+        }
+
+        BenchTimeline report = timeline.CreateReport([]);
+        Assert.InRange(report.Intervals.Count, 1, LatencyTimeline.IntervalsMax);
+        Assert.Equal(
+            seconds.GroupBy(second => second * 10L / (long)Math.Round(report.IntervalSeconds * 10)).OrderBy(static same => same.Key)
+                .Select(static same => (same.LongCount(), 2 * same.LongCount(), (double)same.Max())),
+            report.Intervals.Select(static interval => (interval.Requests, interval.Failures, interval.MaxMicroseconds)));
+    }, rounds: 10);
+
     [Theory]
     [InlineData(null, 0, 240, null)]
     [InlineData(null, 0, 239, "the p99 was 240 ms")]
@@ -72,7 +146,8 @@ public sealed class BenchRunTests
         Assert.True(set.TryParse(["-grace=1m"], out _));
         Assert.True(ConsulClient.TryCreate(new ClientSettings { Address = agent.Address }, out ConsulClient? created, out _));
         using ConsulClient client = created!;
-        var counter = new ElectionCounter(new BenchTarget(client, flags, isStale: false));
+        int observed = 0;
+        var counter = new ElectionCounter(new BenchTarget(client, flags, isStale: false), () => observed++);
 
         foreach ((string leader, long elections) in new[] { ("a", 0), ("a", 0), ("b", 1), ("", 1), ("b", 0) })
         {
@@ -83,6 +158,8 @@ public sealed class BenchRunTests
             });
             Assert.Equal(elections, step.Elections);
         }
+
+        Assert.Equal(2, observed);
     }
 
     [Fact]

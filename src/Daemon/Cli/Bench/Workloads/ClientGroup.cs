@@ -3,6 +3,7 @@ using System.Net;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Net.Buffers;
+using Consul.Fast.Net.Platform;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Net.Tls;
 using Consul.Fast.Net.Transport;
@@ -21,8 +22,10 @@ internal sealed class ClientGroup : IAsyncDisposable
     private static readonly TimeSpan s_termTimeout = TimeSpan.FromSeconds(10);
 
     private readonly ClientGroupSettings _settings;
-    private readonly RpcDialer _dialer;
-    private readonly RpcPool _pool;
+    private readonly TlsContext? _tls;
+
+    /// <summary>One for each source address.</summary>
+    private readonly RpcPool[] _pools;
     private readonly TimerWheel _timers = new();
     private readonly CancellationTokenSource _stop = new();
     private readonly List<SimulatedClient> _clients = [];
@@ -32,15 +35,15 @@ internal sealed class ClientGroup : IAsyncDisposable
     public ClientGroup(ClientGroupSettings settings)
     {
         _settings = settings;
-        TlsContext? tls = settings.Tls is null ? null
+        if (settings.Tls is not null) PlatformTls.ReleaseIdleBuffers();
+        _tls = settings.Tls is null ? null
             : TlsContext.TryLoad(settings.Tls, NullLogger.Instance, out string? error) ?? throw new CallFailedException(error!);
-        _dialer = new RpcDialer(new TcpDialer(tls, pool: PinnedBlockPool.Small) { Timeout = BenchTarget.Timeout });
-        _pool = CreatePool();
+        _pools = settings.Sources.Count == 0 ? [CreatePool()] : [.. settings.Sources.Select(CreatePool)];
     }
 
     public int Count => _clients.Count;
 
-    /// <summary>Opens that many further connections to a server, and closes them. Returns the first error, or null.</summary>
+    /// <summary>Opens that many further connections from the default address, and closes them. Returns the first error, or null.</summary>
     public async Task<string?> ProbeAsync(IPEndPoint server, int connections)
     {
         await using RpcPool pool = CreatePool();
@@ -53,12 +56,12 @@ internal sealed class ClientGroup : IAsyncDisposable
     public async Task<string?> ConnectAsync(int count)
     {
         SimulatedClient[] added = [.. Enumerable.Range(_settings.FirstNumber + Count, count)
-            .Select(number => new SimulatedClient(number, _settings, _pool, _stop.Token))];
+            .Select(number => new SimulatedClient(number, _settings, GetPool(number), _stop.Token))];
         _clients.AddRange(added);
         string? first = null;
         await ForEachAsync(added, ConcurrentDials, async client =>
         {
-            if (first is null && await PingAsync(_pool, client.Server) is { } error) first = error;
+            if (first is null && await PingAsync(client.Pool, client.Server) is { } error) first = error;
         });
         return first;
     }
@@ -110,13 +113,17 @@ internal sealed class ClientGroup : IAsyncDisposable
     {
         await _stop.CancelAsync();
         await Task.WhenAll(_running);
-        await _pool.DisposeAsync();
+        foreach (RpcPool pool in _pools) await pool.DisposeAsync();
         _stop.Dispose();
         _timers.Dispose();
     }
 
-    private RpcPool CreatePool() =>
-        new(_dialer, new RpcPoolSettings { Datacenter = _settings.Datacenter, IdleTime = TimeSpan.Zero }, _timers, NullLogger.Instance);
+    /// <summary>Consecutive clients use different servers, so the address changes after each round of the servers.</summary>
+    private RpcPool GetPool(int client) => _pools[client / _settings.Servers.Count % _pools.Length];
+
+    private RpcPool CreatePool(IPAddress? source = null) => new(
+        new RpcDialer(new TcpDialer(_tls, source, PinnedBlockPool.Small) { Timeout = BenchTarget.Timeout }),
+        new RpcPoolSettings { Datacenter = _settings.Datacenter, IdleTime = TimeSpan.Zero }, _timers, NullLogger.Instance);
 
     private async Task<string?> PingAsync(RpcPool pool, RpcServerAddress server)
     {

@@ -12,6 +12,9 @@ internal sealed record ClientGroupSettings
     /// <summary>The RPC addresses over which the clients are spread.</summary>
     public required IReadOnlyList<IPEndPoint> Servers { get; init; }
 
+    /// <summary>The local addresses over which each server's clients are spread; empty for the default address.</summary>
+    public IReadOnlyList<IPAddress> Sources { get; init; } = [];
+
     /// <summary>Returns the token of the client with a number.</summary>
     public required Func<int, string> GetToken { get; init; }
 

@@ -9,6 +9,8 @@ namespace Consul.Fast.Daemon.Cli.Bench;
 /// <summary>Spreads simulated client agents over the servers' RPC ports, and changes the service that all of them watch.</summary>
 internal sealed class ClientsWorkload(BenchTarget target, BenchData data) : FanOutWorkload(target, data)
 {
+    public const string Clients = "clients";
+
     private const int DefaultRpcLimit = 100;
 
     /// <summary>The clients per server that connect between two checks of the remaining capacity.</summary>
@@ -21,7 +23,7 @@ internal sealed class ClientsWorkload(BenchTarget target, BenchData data) : FanO
 
     public override string Title => "simulating client agents";
 
-    public override string Unit => "clients";
+    public override string Unit => Clients;
 
     protected override string[] Resources => ["key", "node", "service", "session"];
 
@@ -29,6 +31,7 @@ internal sealed class ClientsWorkload(BenchTarget target, BenchData data) : FanO
 
     public override async Task<BenchResult> MeasureAsync(long load, BenchTally tally)
     {
+        if (load < Group.Count) await RemoveClientsAsync();
         lock (_gate) _tally = tally;
         try
         {
@@ -57,13 +60,14 @@ internal sealed class ClientsWorkload(BenchTarget target, BenchData data) : FanO
 
     protected override async Task<ConnectionBudget?> InspectAsync()
     {
-        BenchAgent agent = (await BenchAgent.ReadAsync(Target, isRequired: true))!;
+        BenchAgent agent = (await Target.ReadAgentAsync(isRequired: true))!;
         _settings = new ClientGroupSettings
         {
             Datacenter = GetDatacenter(agent),
             Servers = BenchTarget.Parse(await Target.GetAsync("/v1/status/peers"), "list the servers", static root => root.Items()
                 .Select(static peer => IPEndPoint.TryParse(peer.Text(), out IPEndPoint? at) ? at : null).OfType<IPEndPoint>().ToArray()),
             Tls = agent.UsesRpcTls ? CreateTlsSettings(agent) : null,
+            Sources = Flags.Sources,
             GetToken = _ => Target.Client.Token,
             NamePrefix = Data.Name + "-",
             KeyPrefix = Data.Folder,
@@ -73,9 +77,10 @@ internal sealed class ClientsWorkload(BenchTarget target, BenchData data) : FanO
         };
         _settings = _settings with { Servers = await FindReachableAsync() };
         int servers = _settings.Servers.Count;
-        if (agent.IsServer && agent.Datacenter == _settings.Datacenter) return ConnectionBudget.ForRpc(agent.RpcLimit, servers);
-        if (Flags.IsRamp && Flags.LastLoad > DefaultRpcLimit * servers)
-            Target.Warn($"the servers' {ConnectionBudget.RpcSetting}, by default {DefaultRpcLimit} each, may end the ramp");
+        if (agent.IsServer && agent.Datacenter == _settings.Datacenter)
+            return ConnectionBudget.ForRpc(agent.RpcLimit, servers, Flags);
+        if (Flags.IsRamp && ConnectionBudget.ForRpc(DefaultRpcLimit, servers, Flags) is { } usual && Flags.LastLoad > usual.Connections)
+            Target.Warn($"a limit that only servers report may end the ramp: by default, {usual.Reason}");
         return null;
     }
 
@@ -133,10 +138,20 @@ internal sealed class ClientsWorkload(BenchTarget target, BenchData data) : FanO
             foreach (IPEndPoint server in _settings.Servers) error ??= await Group.ProbeAsync(server, ConnectionBudget.Spare);
             if (error is null) continue;
             throw new CallFailedException($"a server is overloaded, or accepts no more connections from this host ({error}); "
-                + $"lower -connections, or raise the servers' {ConnectionBudget.RpcSetting} and open file limit");
+                + "lower -connections, pass more addresses with -source-addr, "
+                + $"or raise the servers' {ConnectionBudget.RpcSetting} and open file limit");
         }
 
         await Group.StartAsync(activity => Activity = activity);
+    }
+
+    /// <summary>The next step starts with new clients, because those of a failed step may have lost their sessions.</summary>
+    private async Task RemoveClientsAsync()
+    {
+        Activity = "removing the clients";
+        (ClientGroup old, _group) = (Group, null);
+        await old.DisposeAsync();
+        await Data.RemoveNodesAsync();
     }
 
     private async Task<int> CountLostAsync(BenchTally tally)

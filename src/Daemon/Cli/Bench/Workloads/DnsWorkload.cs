@@ -28,7 +28,7 @@ internal sealed class DnsWorkload(BenchTarget target, BenchData data) : RequestW
 
     protected override async Task<ConnectionBudget?> InspectAsync()
     {
-        BenchAgent agent = (await BenchAgent.ReadAsync(Target, isRequired: true))!;
+        BenchAgent agent = (await Target.ReadAgentAsync(isRequired: true))!;
         _address = Flags.DnsAddress ?? FindAddress(agent);
         string name = $"{Requests.Service}.service.{GetDatacenter(agent)}.{agent.Domain}";
         _name = DnsName.Parse(name) ?? throw new CallFailedException($"{name} is not a valid DNS name");
@@ -47,13 +47,15 @@ internal sealed class DnsWorkload(BenchTarget target, BenchData data) : RequestW
         }
     }
 
-    protected override Task ConnectAsync() => Task.CompletedTask;
+    protected override Task ConnectAsync(int count, CancellationToken cancellation) => Task.CompletedTask;
+
+    /// <summary>A socket needs no round trip to open, so a step needs none in advance.</summary>
+    protected override Task<TimeSpan> MeasureRoundTripAsync() => Task.FromResult(TimeSpan.Zero);
 
     protected override BenchExchange CreateExchange(int connection)
     {
-        var socket = new DnsChannel(_address, _name, Flags.Grace);
-        _sockets.Add(socket);
-        return socket.ExchangeAsync;
+        if (connection == _sockets.Count) _sockets.Add(new DnsChannel(_address, _name, Flags.Grace));
+        return _sockets[connection].ExchangeAsync;
     }
 
     private static IPEndPoint FindAddress(BenchAgent agent)

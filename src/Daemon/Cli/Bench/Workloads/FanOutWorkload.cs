@@ -84,7 +84,7 @@ internal abstract class FanOutWorkload(BenchTarget target, BenchData data) : Wor
                 continue;
             }
 
-            tally.AddSuccess(Stopwatch.GetElapsedTime(begin, time));
+            tally.AddDelivery(begin, time);
             (last, reached) = (Math.Max(last, time), reached + 1);
         }
 

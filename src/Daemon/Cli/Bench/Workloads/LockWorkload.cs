@@ -16,17 +16,17 @@ internal sealed class LockWorkload(BenchTarget target, BenchData data) : Request
 
     protected override Task CreateDataAsync() => Requests.RegisterAsync(0, service: null);
 
-    protected override async Task ConnectAsync()
+    protected override async Task ConnectAsync(int count, CancellationToken cancellation)
     {
         byte[] session = Encoding.UTF8.GetBytes($$"""{"Node":"{{Requests.GetNode(0)}}","Checks":[],"NodeChecks":[],"LockDelay":"0s"}""");
-        while (_sessions.Count < Flags.Connections)
+        while (_sessions.Count < count)
         {
-            Target.Interrupted.ThrowIfCancellationRequested();
-            Reply reply = await Target.SendAsync(HttpMethod.Put, "/v1/session/create", body: session);
+            cancellation.ThrowIfCancellationRequested();
+            Reply reply = await Target.SendAsync(HttpMethod.Put, "/v1/session/create", body: session).WaitAsync(cancellation);
             _sessions.Add(BenchTarget.Parse(reply, "create a session", static root => root.Text("ID")));
         }
 
-        await base.ConnectAsync();
+        await base.ConnectAsync(count, cancellation);
     }
 
     protected override BenchExchange CreateExchange(int connection)

@@ -20,6 +20,9 @@ internal sealed class PathWorkload(BenchTarget target, BenchData data) : Request
             query.Add(Uri.UnescapeDataString(words[0]), words.Length < 2 ? "" : Uri.UnescapeDataString(words[1]));
         }
 
-        return Repeat(connection, Target.EncodeRead(parts[0], query));
+        BenchExchange read = Repeat(connection, Target.EncodeRead(parts[0], query));
+        string redacted = LogUrl.Redact(Flags.Path);
+        if (redacted == Flags.Path) return read;
+        return async cancellation => await read(cancellation) is { } rejection ? LogUrl.RedactError(rejection, Flags.Path, redacted) : null;
     }
 }

@@ -36,6 +36,8 @@ internal sealed class SimulatedClient(int number, ClientGroupSettings settings, 
     private int _failovers;
     private string _session = "";
 
+    public RpcPool Pool => pool;
+
     public RpcServerAddress Server { get; private set; } = settings.GetAddress(settings.Servers[number % settings.Servers.Count], number);
 
     /// <summary>The last received index of the commonly watched service.</summary>

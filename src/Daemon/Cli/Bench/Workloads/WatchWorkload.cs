@@ -7,16 +7,19 @@ namespace Consul.Fast.Daemon.Cli.Bench;
 /// <summary>Each connection runs a blocking query on the same key.</summary>
 internal sealed class WatchWorkload(BenchTarget target, BenchData data) : FanOutWorkload(target, data)
 {
+    public const string Watchers = "watchers";
+
     public override string Title => "watching one key";
 
-    public override string Unit => "watchers";
+    public override string Unit => Watchers;
 
     protected override bool WritesKeys => true;
 
     public override async Task<BenchResult> MeasureAsync(long load, BenchTally tally)
     {
         Activity = "connecting";
-        await Channels.GrowAsync((int)load);
+        Channels.Shrink((int)load);
+        await Channels.GrowAsync((int)load, Target.Interrupted);
         return await MeasureChangesAsync((int)load, tally);
     }
 

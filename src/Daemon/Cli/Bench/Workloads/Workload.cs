@@ -72,7 +72,7 @@ internal abstract class Workload(BenchTarget target, BenchData data) : IAsyncDis
         await CreateDataAsync();
     }
 
-    /// <param name="load">In <see cref="Unit"/>. Never lower than in the previous step.</param>
+    /// <param name="load">In <see cref="Unit"/>. Lower than in the previous step only if that step failed.</param>
     public abstract Task<BenchResult> MeasureAsync(long load, BenchTally tally);
 
     public virtual ValueTask DisposeAsync()
@@ -83,8 +83,8 @@ internal abstract class Workload(BenchTarget target, BenchData data) : IAsyncDis
 
     /// <summary>Reads what the workload must know about the cluster, and returns the cluster's limit on connections if known.</summary>
     protected virtual async Task<ConnectionBudget?> InspectAsync() =>
-        Flags.Connections == 1 && !Flags.IsRamp ? null
-        : ConnectionBudget.ForHttp((await BenchAgent.ReadAsync(target, isRequired: false))?.HttpLimit ?? 0);
+        Flags.Connections == 1 && !Flags.NeedsAgent ? null
+        : ConnectionBudget.ForHttp((await target.ReadAgentAsync(isRequired: false))?.HttpLimit ?? 0, Flags);
 
     protected virtual Task CreateDataAsync() => Task.CompletedTask;
 

@@ -1,0 +1,185 @@
+using static Consul.Fast.Daemon.Telemetry.Load.Core.FigureText;
+
+namespace Consul.Fast.Daemon.Telemetry.Load.Core;
+
+/// <summary>
+/// Turns the servers' figures into causes and remedies. An unknown figure is 0, which is below every threshold. The alerts in
+/// <c>examples/prometheus/alerts.yml</c> and the table in <c>docs/operate/troubleshooting.md</c> repeat the thresholds.
+/// </summary>
+internal static class BottleneckRules
+{
+    private const double FullHeapShare = 0.8;
+    private const double GcPauseShare = 0.2;
+    private const double ThrottledShare = 0.25;
+    private const double BusyCpuShare = 0.85;
+    private const double WaitingThreads = 1;
+    private const double SlowSyncMilliseconds = 100;
+    private const double DistantMilliseconds = 100;
+
+    /// <summary>How far the mean round trip of a lossy link exceeds the fastest one. TCP resends a lost packet after 200 ms.</summary>
+    private const double LossMilliseconds = 30;
+    private const double LagMilliseconds = 500;
+    private const int RejectionsMin = 10;
+
+    /// <summary>A server that lacks CPU or memory measures everything as slow, so its timings are ignored below this value.</summary>
+    private const double StrainedMilliseconds = 1000;
+
+    /// <summary>How often a sync or a round trip may have to wait for a core on each server.</summary>
+    private const int WakeupsPerOperation = 4;
+
+    private const string ShowTop = "\"operator top\" shows which clients cause the load";
+
+    /// <summary>Returns what limits the cluster, causes before their possible symptoms. Empty for a healthy cluster.</summary>
+    public static IReadOnlyList<Bottleneck> Find(IReadOnlyList<ServerFigures> servers)
+    {
+        List<Bottleneck?> found = [FindSlowDisks(servers)];
+        foreach (ServerFigures server in servers)
+        {
+            if (server.Load is not { } load) continue;
+            found.Add(FindMemoryShortage(server.Name, load));
+            found.Add(FindCpuShortage(server.Name, load));
+            if (load.Followers.Count > 0) found.AddRange(FindSlowFollowers(server.Name, load, servers));
+            foreach (LimitRejections rejections in load.Rejections) found.Add(FindLimit(server.Name, rejections));
+        }
+
+        return [.. found.OfType<Bottleneck>().OrderBy(static each => each.Kind)];
+    }
+
+    private static Bottleneck? FindMemoryShortage(string name, ServerLoad load)
+    {
+        bool isPausing = load.GcPauseShare >= GcPauseShare;
+        if (load.HeapLimitBytes > 0 && load.HeapBytes >= load.HeapLimitBytes * FullHeapShare)
+        {
+            string pauses = isPausing ? $", and the GC pauses it {FormatShare(load.GcPauseShare)} of the time" : "";
+            return new(
+                BottleneckKind.Memory,
+                $"the heap of {name} is nearly full, with {FormatSize(load.HeapBytes)} of {FormatSize(load.HeapLimitBytes)}{pauses}",
+                "Give the server more memory, or delete data");
+        }
+
+        return !isPausing ? null : new(
+            BottleneckKind.Memory, $"the GC pauses {name} {FormatShare(load.GcPauseShare)} of the time",
+            $"Give the server more memory, or send fewer large requests; {ShowTop}");
+    }
+
+    private static Bottleneck? FindCpuShortage(string name, ServerLoad load)
+    {
+        if (load.CpuThrottledShare >= ThrottledShare)
+        {
+            return new(
+                BottleneckKind.Cpu,
+                $"{name} is throttled: its CPU quota of {FormatCores(load.CpuLimitCores)} runs out in "
+                + $"{FormatShare(load.CpuThrottledShare)} of the scheduler's periods",
+                "Raise or remove the CPU limit of its container or systemd unit");
+        }
+
+        if (load.CpuLimitCores > 0 && load.CpuCores >= load.CpuLimitCores * BusyCpuShare)
+        {
+            string share = FormatShare(Math.Min(1, load.CpuCores / load.CpuLimitCores));
+            return new(
+                BottleneckKind.Cpu, $"{name} uses {share} of its {FormatCores(load.CpuLimitCores)}",
+                $"Add cores, or spread reads over the servers with ?stale; {ShowTop}");
+        }
+
+        return load.CpuWaitingThreads < Math.Max(WaitingThreads, load.CpuCores) ? null : new(
+            BottleneckKind.Cpu,
+            $"{name} waits for a core longer than it runs, and gets {FormatCores(load.CpuCores)} of the host's "
+            + FormatCores(load.CpuLimitCores),
+            "Move other programs off its host, or add cores");
+    }
+
+    private static bool IsStrained(ServerLoad? load) =>
+        load is not null && (FindMemoryShortage("", load) ?? FindCpuShortage("", load)) is not null;
+
+    private static double EstimateWaitForCore(ServerLoad? load) => WakeupsPerOperation * (load?.CpuDelayMilliseconds ?? 0);
+
+    private static bool HasSlowDisk(ServerLoad? load) =>
+        load?.SyncMilliseconds - EstimateWaitForCore(load) >= (IsStrained(load) ? StrainedMilliseconds : SlowSyncMilliseconds);
+
+    private static Bottleneck? FindSlowDisks(IReadOnlyList<ServerFigures> servers)
+    {
+        ServerFigures[] slow = [.. servers.Where(static each => HasSlowDisk(each.Load))];
+        if (slow.Length == 0) return null;
+        double[] times = [.. slow.Select(static each => each.Load!.SyncMilliseconds)];
+        string names = slow.Length > 1 && slow.Length == servers.Count ? "all servers" : ListNames(slow);
+        double commit = servers.Max(static each => each.Load?.CommitMilliseconds ?? 0);
+        return new(
+            BottleneckKind.Disk, ExplainWrites(commit, times, $"syncs take {FormatRange(times)} on {names}"),
+            "Move the data directory to a faster disk, such as a local SSD, or stop the other programs that use the disk");
+    }
+
+    private static IEnumerable<Bottleneck> FindSlowFollowers(string leaderName, ServerLoad leader, IReadOnlyList<ServerFigures> servers)
+    {
+        var slow =
+            from timing in leader.Followers
+            join server in servers on timing.Id equals server.Id
+            let problem = Classify(leader, server, timing)
+            where problem != FollowerProblem.None
+            group (Server: server, Time: problem == FollowerProblem.Lag ? timing.LagMilliseconds : timing.RoundTripMilliseconds) by problem;
+        foreach (var followers in slow)
+        {
+            double[] times = [.. followers.Select(static each => each.Time)];
+            string names = ListNames(followers.Select(static each => each.Server)), time = FormatRange(times);
+            Bottleneck found = followers.Key switch
+            {
+                FollowerProblem.Loss => new(
+                    BottleneckKind.Network, $"round trips from {leaderName} to {names} take {time} on average, but are fast at times",
+                    followers.All(static each => each.Server.Load is not null) ? "Check the network for packet loss and congestion"
+                        : $"Check the network for packet loss and congestion, and the CPU load on {names}"),
+                FollowerProblem.Distance => new(
+                    BottleneckKind.Network, $"round trips from {leaderName} to {names} take {time}",
+                    "Check the network, or run the voters closer together; a distant server can be a read replica"),
+                _ => new(
+                    BottleneckKind.Follower, $"log entries from {leaderName} take {time} to be stored on {names}",
+                    $"Check the disk and CPU of {names}, and the bandwidth from the leader"),
+            };
+            yield return found with { Cause = ExplainWrites(leader.CommitMilliseconds, times, found.Cause) };
+        }
+    }
+
+    /// <summary>Reports nothing that the disk, CPU or memory of either server explains.</summary>
+    private static FollowerProblem Classify(ServerLoad leader, ServerFigures follower, FollowerLoad timing)
+    {
+        bool isStrained = IsStrained(leader) || IsStrained(follower.Load);
+        double waiting = EstimateWaitForCore(leader) + EstimateWaitForCore(follower.Load);
+        double excess = timing.RoundTripMilliseconds - timing.FastestRoundTripMilliseconds - waiting;
+        if (excess >= Math.Max(isStrained ? StrainedMilliseconds : LossMilliseconds, timing.FastestRoundTripMilliseconds))
+            return FollowerProblem.Loss;
+        // No write waits for a read replica, which may be far away on purpose.
+        if (follower.IsVoter && timing.FastestRoundTripMilliseconds >= DistantMilliseconds) return FollowerProblem.Distance;
+        bool isExplained = isStrained || HasSlowDisk(follower.Load);
+        return !isExplained && timing.LagMilliseconds - timing.RoundTripMilliseconds >= LagMilliseconds
+            ? FollowerProblem.Lag : FollowerProblem.None;
+    }
+
+    private static Bottleneck? FindLimit(string name, LimitRejections rejections)
+    {
+        if (rejections.Count < RejectionsMin) return null;
+        (string what, string remedy) = rejections.Limit switch
+        {
+            LimitNames.Overload => ("expensive requests", $"Slow down their client; {ShowTop}"),
+            LimitNames.HttpConnections or LimitNames.RpcConnections =>
+                ("connections", "Raise the limit, or let the client use fewer connections; the server's log names its address"),
+            LimitNames.Watches => ("blocking queries and streams", "Close those that are unused, or give the server more memory"),
+            _ => ("requests", $"Raise the limit, or send fewer requests; {ShowTop}"),
+        };
+        string reason = rejections.Limit == LimitNames.Watches ? "its memory budget" : rejections.Limit;
+        return new(BottleneckKind.Limit, $"{name} has recently rejected {rejections.Count} {what} because of {reason}", remedy);
+    }
+
+    /// <summary>
+    /// Blames slow writes on a cause only if their times match. A commit needs only a quorum, and may wait for a few earlier rounds.
+    /// </summary>
+    private static string ExplainWrites(double commit, double[] times, string cause) =>
+        commit >= times.Min() / 2 && commit <= times.Max() * 4 ? $"writes take {FormatTime(commit)}, because {cause}" : cause;
+
+    private static string ListNames(IEnumerable<ServerFigures> servers) => string.Join(", ", servers.Select(static each => each.Name));
+
+    private enum FollowerProblem
+    {
+        None,
+        Loss,
+        Distance,
+        Lag,
+    }
+}
