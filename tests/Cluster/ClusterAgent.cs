@@ -90,10 +90,13 @@ internal sealed class ClusterAgent : IAsyncDisposable
         await _instance.StartAsync();
     }
 
+    /// <summary>Takes the steps of <see cref="TerminateAsync"/> that precede the shutdown.</summary>
+    public Task DrainAsync() => _instance!.DrainAsync();
+
     /// <summary>Stops a server like SIGTERM: it transfers its leadership and drains its RPCs first.</summary>
     public async Task TerminateAsync()
     {
-        await _instance!.DrainAsync();
+        await DrainAsync();
         await StopAsync();
     }
 

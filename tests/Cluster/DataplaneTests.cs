@@ -109,6 +109,24 @@ public sealed partial class DataplaneTests
         Assert.InRange((cluster.Elapsed - start).TotalSeconds, 0, 0.2);
     });
 
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(3, true)]
+    public Task Leaving_server_rejects_proxies_that_can_move(int count, bool isRejected) => VirtualCluster.RunAsync(1, async cluster =>
+    {
+        ClusterAgent server = (await cluster.StartServersAsync(count, s_flags))[0];
+        await RegisterSidecarAsync(server, "web", 1);
+        using (DeltaClient connected = CreateEnvoy(server, "web-1", "root")) await connected.FollowAsync();
+
+        Task leave = server.LeaveAsync();
+        await cluster.Delay(TimeSpan.FromMilliseconds(200));
+        using DeltaClient envoy = CreateEnvoy(server, "web-1", "root");
+        envoy.Send(DeltaClient.Clusters);
+        Assert.Equal(isRejected, await envoy.ReceiveAsync() is null);
+        if (isRejected) Assert.StartsWith("8: ", envoy.Status, StringComparison.Ordinal);
+        await leave;
+    });
+
     [Fact]
     public Task Follower_that_catches_up_for_a_new_proxy_also_notices_a_deleted_token() => VirtualCluster.RunAsync(1, async cluster =>
     {

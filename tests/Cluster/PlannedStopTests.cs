@@ -58,7 +58,7 @@ public sealed class PlannedStopTests
         await cluster.Delay(12 * s_second);
         if (isCutOff) cluster.Network.Partition(leader);
         else await cluster.FindFollower(leader).TerminateAsync();
-        Assert.InRange((await TimeAsync(cluster, leader.Server.DrainAsync)).TotalSeconds, 0, seconds);
+        Assert.InRange((await TimeAsync(cluster, leader.DrainAsync)).TotalSeconds, 0, seconds);
         await cluster.UntilLoggedAsync(leader, "stopping without a leadership transfer");
     });
 
@@ -71,7 +71,7 @@ public sealed class PlannedStopTests
         Task followers = Task.WhenAll(servers.Where(server => server != leader).Select(static server => server.TerminateAsync()));
         // The followers still serve Raft, but must not receive the leadership.
         await cluster.Delay(0.01 * s_second);
-        Assert.InRange((await TimeAsync(cluster, () => Task.WhenAll(followers, leader.Server.DrainAsync()))).TotalSeconds, 0, 0.5);
+        Assert.InRange((await TimeAsync(cluster, () => Task.WhenAll(followers, leader.DrainAsync()))).TotalSeconds, 0, 0.5);
         await cluster.UntilLoggedAsync(leader, "stopping without a leadership transfer");
         await leader.StopAsync();
         foreach (ClusterAgent server in servers) await server.StartAsync();

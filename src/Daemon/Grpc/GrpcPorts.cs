@@ -7,6 +7,7 @@ using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Files;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Net.Http2;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Net.Tls;
 using Consul.Fast.Net.Transport;
@@ -39,6 +40,7 @@ internal sealed class GrpcPorts(AgentConfig config, GrpcHost host, TimerWheel ti
     private readonly List<TcpAcceptor> _acceptors = [];
     private readonly List<KeyValuePair<string, string>> _tags = [];
     private readonly ConcurrentDictionary<TcpConnection, bool> _connections = new();
+    private readonly ConcurrentDictionary<Task, bool> _peerConnections = new();
 
     /// <summary>The methods of both ports. They include those that <see cref="GrpcHost.Public"/> has at construction.</summary>
     public GrpcRouter Methods { get; } = host.Public.Copy();
@@ -90,6 +92,13 @@ internal sealed class GrpcPorts(AgentConfig config, GrpcHost host, TimerWheel ti
         foreach (TcpConnection connection in _connections.Keys) connection.Abort(CloseReason.LocalClose);
     }
 
+    /// <summary>
+    /// Waits until the cluster peers have closed their connections, which they do once they have the status of their streams. After that
+    /// status, Consul dials the new leader immediately. After a lost connection, it waits for up to a minute.
+    /// </summary>
+    public async Task WaitForPeersAsync(TimeSpan limit) =>
+        await Task.WhenAll(_peerConnections.Keys).WaitAtMostAsync(limit, timers.Time, CancellationToken.None);
+
     /// <summary>Closes the ports and their connections, which ends all streams.</summary>
     public async ValueTask DisposeAsync()
     {
@@ -129,6 +138,20 @@ internal sealed class GrpcPorts(AgentConfig config, GrpcHost host, TimerWheel ti
         }
     }
 
+    private async Task ServePeerAsync(TcpConnection connection, GrpcRouter methods)
+    {
+        Task serving = host.ServeAsync(connection, methods, PeerStreamsMax, keepAlive: Http2KeepAlive.ForPeers);
+        _peerConnections[serving] = true;
+        try
+        {
+            await serving;
+        }
+        finally
+        {
+            _peerConnections.TryRemove(serving, out _);
+        }
+    }
+
     /// <summary>Opens the TLS port. Without a certificate of its own, it serves only cluster peers.</summary>
     /// <returns>The port if it serves xDS, or -1.</returns>
     private int ListenTls(Func<TlsHandshake>? handshake)
@@ -148,7 +171,7 @@ internal sealed class GrpcPorts(AgentConfig config, GrpcHost host, TimerWheel ti
     {
         return new SingleProtocolServer(
             connection => IsOfPeer(connection.Tls!.SelectedName)
-                ? host.ServeAsync(connection, peers.Methods, PeerStreamsMax, keepAlive: Http2KeepAlive.ForPeers)
+                ? ServePeerAsync(connection, peers.Methods)
                 : ServeAsync(connection, Methods),
             () => new TlsHandshake(name => IsOfPeer(name) ? peers.CreateHandshakeAsync(name) : new(handshake!())),
             config.Limits.RpcHandshakeTimeout, timers, logger);

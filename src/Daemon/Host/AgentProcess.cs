@@ -200,7 +200,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         // A leave has its own transfer and drain.
         if (Server is not { } server || _leave.IsValueCreated) return;
         ReleaseDataplanes();
-        await server.DrainAsync();
+        await server.DrainAsync(_grpc.WaitForPeersAsync);
     }
 
     public void PrepareRestart()
@@ -399,7 +399,10 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
 
     private void ReleaseDataplanes()
     {
-        if (Server is { HasOtherDataplaneServer: true }) _grpc.CloseConnections();
+        if (Server is not { HasOtherDataplaneServer: true } server) return;
+        // Envoy retries before its dataplane has selected another server, and a stream that opened here would stay here.
+        server.Dataplanes.Streams.Close();
+        _grpc.CloseConnections();
     }
 
     private static bool IsAlone(LocalPool? pool) =>

@@ -17,7 +17,7 @@ internal interface IProxyCatalog
     /// <param name="report">Receives null while the instance is not registered.</param>
     Task FollowInstanceAsync(string node, string serviceId, Action<RpcResult<NodeService?>> report, CancellationToken stop);
 
-    /// <summary>Counts a stream against this server's limit, until the result is disposed. Returns null if the server is full.</summary>
+    /// <summary>Counts a stream against this server's limit, until the result is disposed. Null if it is full or stopping.</summary>
     /// <param name="drain">Called at most once, when the stream must move to another server. Must not block.</param>
     IDisposable? TryAddStream(Action drain);
 

@@ -323,10 +323,12 @@ internal sealed class ServerNode : IAgentRole
     }
 
     /// <summary>Transfers leadership and drains the RPC port, before a stop after which this server remains a member.</summary>
-    public async Task DrainAsync()
+    /// <param name="waitForPeers">Waits, for at most the given time, until cluster peers have learned of the loss of leadership.</param>
+    public async Task DrainAsync(Func<TimeSpan, Task> waitForPeers)
     {
         await Raft.Node.DeclineLeadershipAsync();
         await _leave.StepDownAsync(async (other, timeout) => (await Network.Probe.GetStatsAsync(other, timeout)).Error is null);
+        if (Consensus.Status.Role != RaftRole.Leader) await waitForPeers(PortDrainTime);
         // A new leader could not connect to this server, so the RPCs that wait for one must be retried elsewhere.
         if (Consensus.Status.LeaderAddress.Length == 0) _server.Readiness.IsLeaving = true;
         await _port.DrainAsync(PortDrainTime);

@@ -288,6 +288,33 @@ public sealed class AcceptorTests
         }
     });
 
+    [Theory]
+    [InlineData(true, 1.5)]
+    [InlineData(false, 2.5)]
+    public Task Stopping_leader_waits_until_the_dialer_has_its_status(bool disconnects, double seconds) => VirtualCluster.RunAsync(1, async cluster =>
+    {
+        PeeredServer[] servers = await PeeredServer.StartAsync(cluster, "east", [cluster.Add("s1"), cluster.Add("s2"), cluster.Add("s3")]);
+        ClusterAgent agent = await cluster.AgreeOnLeaderAsync(3);
+        PeeredServer leader = servers.Single(server => server.Agent == agent);
+        using ScriptedDialer dialer = leader.CreateDialer();
+        ScriptedToken token = await leader.GenerateTokenAsync() with { ServerAddresses = [leader.TlsAddress] };
+        await cluster.SettleAsync();
+        ScriptedStream stream = await dialer.OpenAsync(token, await dialer.ExchangeAsync(token), reads: false);
+        await cluster.SettleAsync();
+
+        TimeSpan start = cluster.Elapsed;
+        Task drain = agent.DrainAsync();
+        await cluster.Delay(TimeSpan.FromSeconds(1));
+        Assert.False(drain.IsCompleted);
+        stream.StartReading();
+        await cluster.UntilAsync(() => Task.FromResult(stream.Status is not null), "the status");
+        stream.AssertEnded(9, "");
+
+        if (disconnects) dialer.Dispose();
+        await drain;
+        Assert.InRange((cluster.Elapsed - start).TotalSeconds, 1, seconds);
+    });
+
     private static Task RunAsync(Func<VirtualCluster, PeeredServer, ScriptedDialer, Task> test) =>
         VirtualCluster.RunAsync(1, async cluster =>
         {

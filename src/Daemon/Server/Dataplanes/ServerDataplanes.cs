@@ -7,7 +7,7 @@ using Consul.Fast.Daemon.Server.Grpc;
 namespace Consul.Fast.Daemon.Server.Dataplanes;
 
 /// <summary>The parts of a server that serve proxies without a client agent.</summary>
-internal sealed record ServerDataplanes(IProxyCatalog Catalog, BootstrapGrpcService Bootstrap, CaGrpcService Ca)
+internal sealed record ServerDataplanes(IProxyCatalog Catalog, StreamBalancer Streams, BootstrapGrpcService Bootstrap, CaGrpcService Ca)
 {
     public static ServerDataplanes Create(RpcContext rpc, MethodTable methods, ServerRoutes routes)
     {
@@ -17,6 +17,7 @@ internal sealed record ServerDataplanes(IProxyCatalog Catalog, BootstrapGrpcServ
             server.Time);
         return new ServerDataplanes(
             new ProxyCatalog(server, rpc.Gate, methods, streams),
+            streams,
             new BootstrapGrpcService(server, rpc.Gate, routes, server.CreateLogger("agent.server.grpc")),
             new CaGrpcService(server, rpc.Gate, new GrpcCallers(server, rpc.Gate), routes));
     }

@@ -17,6 +17,7 @@ internal sealed class StreamBalancer(Func<StreamShare> measure, double updatesPe
     private readonly long _start = time.GetTimestamp();
     private ITimer? _timer;
     private TimeSpan _nextUpdate;
+    private bool _isClosed;
 
     /// <inheritdoc cref="Role.IProxyCatalog.TryAddStream"/>
     public IDisposable? TryAdd(Action drain)
@@ -24,12 +25,18 @@ internal sealed class StreamBalancer(Func<StreamShare> measure, double updatesPe
         StreamShare share = measure();
         lock (_gate)
         {
-            if (_slots.Count >= share.AdmissionLimit) return null;
+            if (_isClosed || _slots.Count >= share.AdmissionLimit) return null;
             var slot = new Slot(this, drain);
             _slots.Add(slot);
             _timer ??= time.CreateTimer(static balancer => ((StreamBalancer)balancer!).Rebalance(), this, s_interval, s_interval);
             return slot;
         }
+    }
+
+    /// <summary>Rejects all further streams, because this server is about to stop.</summary>
+    public void Close()
+    {
+        lock (_gate) _isClosed = true;
     }
 
     /// <inheritdoc cref="Role.IProxyCatalog.ReserveUpdate"/>
