@@ -171,3 +171,82 @@ groups:
         annotations:
           summary: "The peering {{ $labels.peer_name }} of datacenter {{ $labels.datacenter }} is unhealthy"
           description: "Imported and exported services may be out of date. Run consul-fast doctor -only=peering for the last error."
+
+      - alert: ConsulSlowDisk
+        expr: |
+          rate(consul_raft_log_sync_sum[2m]) / rate(consul_raft_log_sync_count[2m]) >= 100
+        for: 5m
+        labels:
+          severity: warning
+          area: performance
+        annotations:
+          summary: "Disk syncs are slow on the server at {{ $labels.instance }}"
+          description: "Run consul-fast doctor -only=performance for the cause and a remedy."
+
+      # The server is throttled, uses all its cores, or waits for a core longer than it runs.
+      - alert: ConsulCPUShortage
+        expr: |
+          avg_over_time(consul_server_cpu_throttled[2m]) >= 0.25
+            or
+          avg_over_time(consul_server_cpu_used[2m]) >= 0.85 * consul_server_cpu_limit
+            or
+          avg_over_time(consul_server_cpu_waiting[2m]) >= clamp_min(avg_over_time(consul_server_cpu_used[2m]), 1)
+        for: 5m
+        labels:
+          severity: warning
+          area: performance
+        annotations:
+          summary: "The server at {{ $labels.instance }} lacks CPU"
+          description: "Run consul-fast doctor -only=performance for the cause and a remedy."
+
+      - alert: ConsulMemoryShortage
+        expr: |
+          consul_server_heap_live_bytes / consul_server_heap_limit_bytes >= 0.8
+            or
+          avg_over_time(consul_server_gc_paused[2m]) >= 0.2
+        for: 5m
+        labels:
+          severity: warning
+          area: performance
+        annotations:
+          summary: "The server at {{ $labels.instance }} lacks memory"
+          description: "Run consul-fast doctor -only=performance for the cause and a remedy."
+
+      # The follower is far away, loses packets, or stores entries late. Exclude a distant read replica by its peer_id.
+      - alert: ConsulSlowFollower
+        expr: |
+          rate(consul_raft_replication_heartbeat_sum[2m]) / rate(consul_raft_replication_heartbeat_count[2m]) >= 100
+            or
+          rate(consul_raft_replication_heartbeat_sum[2m]) / rate(consul_raft_replication_heartbeat_count[2m])
+            - ignoring (quantile) min_over_time(consul_raft_replication_heartbeat{quantile="0.5"}[2m]) >= 30
+            or
+          rate(consul_raft_replication_appendEntries_rpc_sum[2m])
+            / rate(consul_raft_replication_appendEntries_rpc_count[2m]) >= 500
+        for: 5m
+        labels:
+          severity: warning
+          area: performance
+        annotations:
+          summary: "The follower {{ $labels.peer_id }} of the leader at {{ $labels.instance }} is slow"
+          description: "Run consul-fast doctor -only=performance for the cause and a remedy."
+
+      - alert: ConsulLimitReached
+        expr: |
+          sum by (datacenter, instance) (increase(consul_rpc_rate_limit_exceeded{mode="enforcing"}[2m])) >= 20
+            or
+          sum by (datacenter, instance) (increase(consul_client_rpc_exceeded[2m])) >= 20
+            or
+          sum by (datacenter, instance) (increase(consul_overload_rejected[2m])) >= 20
+            or
+          sum by (datacenter, instance) (increase(consul_http_connections_rejected[2m])) >= 20
+            or
+          sum by (datacenter, instance) (increase(consul_rpc_connections_rejected[2m])) >= 20
+            or
+          sum by (datacenter, instance) (increase(consul_http_watches_rejected[2m])) >= 20
+        for: 5m
+        labels:
+          severity: warning
+          area: performance
+        annotations:
+          summary: "A limit rejects requests or connections on the agent at {{ $labels.instance }}"
+          description: "For a server, consul-fast doctor -only=performance names the limit. For a client agent, read its log."

@@ -3,7 +3,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Browser.Tests;
 
-/// <summary>The overview shows the findings of <c>doctor</c> on certificates, backups and federation.</summary>
+/// <summary>The overview shows the findings of <c>doctor</c> on certificates, backups, federation and performance.</summary>
 [Collection(StageCollection.Name)]
 public sealed class FindingTests(Stage stage)
 {
@@ -38,6 +38,18 @@ public sealed class FindingTests(Stage stage)
             static row => Assert.StartsWith("Federation The primary datacenter main is unreachable", row, StringComparison.Ordinal),
             static row => Assert.StartsWith("Backups Scheduled snapshots are failing on server-1", row, StringComparison.Ordinal),
             static row => Assert.Matches("^Certificates The CA of server-1 expires at .* consul-fast init rotate-ca$", row));
+    }
+
+    [BrowserFact]
+    public async Task Overview_shows_a_bottleneck()
+    {
+        var finding = new { Area = "performance", Severity = "warning", Message = "syncs take 2.0 s on all servers", Remedy = "" };
+        string report = JsonSerializer.Serialize(new { Findings = Enumerable.Repeat(finding, 1) });
+        using Proxy proxy = stage.NewProxy();
+        proxy.Handler = request => request.Url!.Segments[^1] == "findings" ? new FakeResponse(200, report) : null;
+        await using Tab tab = await stage.OpenAsync("", proxy);
+        await tab.Sees("Syncs take 2.0 s on all servers.");
+        Assert.Contains("Performance Syncs take 2.0 s on all servers.", await tab.Texts(".problems li"));
     }
 
     [BrowserFact]

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Consul.Fast.Consensus.Core;
 using Consul.Fast.Net;
@@ -13,6 +12,7 @@ namespace Consul.Fast.Consensus.Node;
 internal sealed class LogWriter
 {
     private readonly ILogStore _log;
+    private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly RaftMetrics _metrics;
     private readonly Action<WriteSettled> _settled;
@@ -27,10 +27,11 @@ internal sealed class LogWriter
     private bool _stopping;
 
     /// <param name="settled">Called on the writer's thread after each write, in order.</param>
-    public LogWriter(ILogStore log, RaftMetrics metrics, ILogger logger, Action<WriteSettled> settled)
+    public LogWriter(ILogStore log, RaftMetrics metrics, TimeProvider time, ILogger logger, Action<WriteSettled> settled)
     {
         _log = log;
         _metrics = metrics;
+        _time = time;
         _logger = logger;
         _settled = settled;
         _thread = new Thread(Run) { IsBackground = true, Name = "raft-log-writer" };
@@ -134,7 +135,7 @@ internal sealed class LogWriter
 
     private void Write(Batch batch)
     {
-        long start = Stopwatch.GetTimestamp();
+        long start = _time.GetTimestamp();
         try
         {
             if (batch.ResetFirst) _log.Reset();
@@ -155,9 +156,11 @@ internal sealed class LogWriter
             return;
         }
 
+        double milliseconds = _time.GetElapsedTime(start).TotalMilliseconds;
+        if (batch.Entries.Count > 0) _metrics.LogSync.Record(milliseconds);
         if (_isLeader && batch.Entries.Count > 0)
         {
-            _metrics.DispatchLog.RecordSince(start);
+            _metrics.DispatchLog.Record(milliseconds);
             _metrics.DispatchNumLogs.Record(batch.Entries.Count);
         }
 

@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace Consul.Fast.Consensus.Node;
 
 /// <summary>Proposals whose entries are appended but not committed, in log order. Owned by the Raft loop.</summary>
@@ -10,10 +8,10 @@ internal sealed class PendingProposals(FinishedProposals finished)
 
     public int Count => _waiting.Count;
 
-    public void Add(Proposal proposal, ulong index)
+    public void Add(Proposal proposal, ulong index, TimeSpan now)
     {
         proposal.Index = index;
-        proposal.Appended = Stopwatch.GetTimestamp();
+        proposal.Appended = now;
         _newest = index;
         _waiting.Enqueue(proposal);
     }

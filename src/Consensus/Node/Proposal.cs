@@ -31,8 +31,8 @@ internal sealed class Proposal(ProposalPool pool) : LoopItem, IValueTaskSource<P
     /// <summary>Index of the proposal's entry (the last entry if chunked), once appended.</summary>
     public ulong Index { get; set; }
 
-    /// <summary>The <see cref="Stopwatch.GetTimestamp"/> value at the time of the append.</summary>
-    public long Appended { get; set; }
+    /// <summary>The time of the append, on the core's clock.</summary>
+    public TimeSpan Appended { get; set; }
 
     public ValueTask<ProposalResult> Start(in ProposedEntry entry)
     {

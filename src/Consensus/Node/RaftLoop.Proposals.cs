@@ -44,7 +44,7 @@ internal sealed partial class RaftLoop
             index = _core.Propose(now, proposal.Type, proposal.Data);
         }
 
-        _pending.Add(proposal, index);
+        _pending.Add(proposal, index, now);
         return true;
     }
 

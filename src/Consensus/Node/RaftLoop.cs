@@ -202,7 +202,7 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
         {
             ulong index = _output.FirstCommitted + (ulong)i;
             Proposal? proposal = _pending.TakeCommitted(index);
-            if (proposal is not null) _parts.Metrics.CommitTime.RecordSince(proposal.Appended);
+            if (proposal is not null) _parts.Metrics.CommitTime.Record((_clock() - proposal.Appended).TotalMilliseconds);
             _committed.Add(new CommittedEntry(index, _output.Committed[i], proposal));
         }
     }

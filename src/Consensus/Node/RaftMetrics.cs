@@ -23,6 +23,9 @@ internal sealed class RaftMetrics(IMetrics metrics)
     /// <summary>Number of entries committed together.</summary>
     public IMetricSeries CommitNumLogs { get; } = metrics.Series(MetricKind.Gauge, "raft.commitNumLogs");
 
+    /// <summary>Time to write and fsync a batch, in any role.</summary>
+    public IMetricSeries LogSync { get; } = metrics.Series(MetricKind.Sample, "raft.log.sync");
+
     /// <summary>Time for the leader to write and fsync a batch.</summary>
     public IMetricSeries DispatchLog { get; } = metrics.Series(MetricKind.Sample, "raft.leader.dispatchLog");
 

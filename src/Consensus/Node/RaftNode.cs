@@ -155,7 +155,7 @@ public sealed class RaftNode : IConsensus, IAsyncDisposable
             _options.ServerId, _options.ServerAddress, _options.Timings, _options.MaxAppendEntries, _options.Seed, _epoch.UtcDateTime);
         settings = settings with { IsReadReplica = _options.IsReadReplica, MaxCachedBytes = _options.MaxCachedBytes };
         RaftCore core = new(settings, state, output);
-        _writer = new LogWriter(_log, _metrics, _logger, settled => _loop!.PostInline(settled));
+        _writer = new LogWriter(_log, _metrics, _time, _logger, settled => _loop!.PostInline(settled));
         _installer = new SnapshotInstaller(_apply, _snapshots, _snapshotLock, _metrics, _logger, installed => _loop!.Post(installed));
         RaftLoopParts parts = new(_writer, _apply, _installer, _transport, _notifier, _statusPublisher, _time, _metrics, _logger, OnFailed);
         _loop = new RaftLoop(parts, core, output, () => _time.GetElapsedTime(_started), _options.ServerAddress);

@@ -23,7 +23,7 @@ internal sealed class AppendPipeline(
 
     private readonly Lock _gate = new();
     private readonly Queue<AppendRequest> _queued = new();
-    private readonly SentAppends _inflight = new(settings.Timeout);
+    private readonly SentAppends _inflight = new(settings.Timeout, settings.Timers.Time);
     private readonly WakeSignal _wake = new();
     private readonly WorkQueue _logReads = new("raft-log-reader");
     private PeerConnection? _connection;

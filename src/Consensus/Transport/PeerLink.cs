@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Consul.Fast.Consensus.Core;
 using Consul.Fast.Consensus.Node;
 
@@ -27,7 +26,7 @@ internal sealed class PeerLink
         _settings = settings;
         _dialer = dialer;
         _inbox = inbox;
-        _reports = new PeerReports(peerId, settings.Logger, settings.Metrics);
+        _reports = new PeerReports(peerId, settings.Logger, settings.Metrics, settings.Timers.Time);
         _calls = new PeerCalls(dialer, _idle, settings.Timeout, settings.Timers.Time);
         _snapshots = new SnapshotSender(settings, dialer);
         _pipeline = new AppendPipeline(peerId, settings, dialer, inbox, _reports);
@@ -75,7 +74,7 @@ internal sealed class PeerLink
 
     private async Task RunAsync(RaftRequest request, DialAddress address)
     {
-        long begun = Stopwatch.GetTimestamp();
+        long begun = _settings.Timers.Time.GetTimestamp();
         CallResult result;
         try
         {

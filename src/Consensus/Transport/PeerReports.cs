@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Consul.Fast.Consensus.Core;
 using Consul.Fast.Net.Metrics;
 using Microsoft.Extensions.Logging;
@@ -6,7 +5,7 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Consensus.Transport;
 
 /// <summary>Logs and metrics for the traffic with one peer, using Consul's messages and metric names. Thread safe.</summary>
-internal sealed class PeerReports(string peerId, ILogger logger, IMetrics metrics)
+internal sealed class PeerReports(string peerId, ILogger logger, IMetrics metrics, TimeProvider time)
 {
     private readonly IMetricSeries _appendTime = Series(metrics, MetricKind.Sample, "raft.replication.appendEntries.rpc", peerId);
     private readonly IMetricSeries _appendLogs = Series(metrics, MetricKind.Counter, "raft.replication.appendEntries.logs", peerId);
@@ -21,15 +20,16 @@ internal sealed class PeerReports(string peerId, ILogger logger, IMetrics metric
         if (entries > 0) _appendLogs.Record(entries);
     }
 
-    public void RecordAppendReply(long sent) => _appendTime.RecordSince(sent);
+    public void RecordAppendReply(long sent) => _appendTime.Record(time.GetElapsedTime(sent).TotalMilliseconds);
 
     public void AppendFailed(string error) => Log.AppendFailed(logger, Peer, error);
 
-    /// <param name="begun">The start time, from <see cref="Stopwatch.GetTimestamp"/>.</param>
+    /// <param name="begun">The start time, from <see cref="TimeProvider.GetTimestamp"/>.</param>
     public void RecordReply(RaftRequest request, long begun)
     {
-        if (request is AppendRequest) _heartbeatTime.RecordSince(begun);
-        else if (request is InstallSnapshotRequest) _installTime.RecordSince(begun);
+        double milliseconds = time.GetElapsedTime(begun).TotalMilliseconds;
+        if (request is AppendRequest) _heartbeatTime.Record(milliseconds);
+        else if (request is InstallSnapshotRequest) _installTime.Record(milliseconds);
     }
 
     public void Failed(RaftRequest request, string error)

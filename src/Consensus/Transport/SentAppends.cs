@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Consul.Fast.Consensus.Core;
 
 namespace Consul.Fast.Consensus.Transport;
@@ -8,7 +7,7 @@ namespace Consul.Fast.Consensus.Transport;
 /// written. Thread safe.
 /// </summary>
 /// <param name="timeout">The timeout for a small request.</param>
-internal sealed class SentAppends(TimeSpan timeout)
+internal sealed class SentAppends(TimeSpan timeout, TimeProvider time)
 {
     /// <summary>
     /// The timeout is extended once for this many bytes of entries, because the peer writes them to disk before it replies.
@@ -33,7 +32,7 @@ internal sealed class SentAppends(TimeSpan timeout)
     /// <param name="bytes">Size of the request's entries in bytes.</param>
     public void Begin(AppendRequest request, long bytes)
     {
-        Sent sent = new(request, Stopwatch.GetTimestamp(), timeout * (1 + (bytes / BytesPerTimeout)));
+        Sent sent = new(request, time.GetTimestamp(), timeout * (1 + (bytes / BytesPerTimeout)));
         lock (_gate) _sent.Enqueue(sent);
     }
 
@@ -55,7 +54,7 @@ internal sealed class SentAppends(TimeSpan timeout)
     /// <summary>
     /// Removes the request that a reply belongs to and starts the timeout for the next request. Returns null if no request is outstanding.
     /// </summary>
-    /// <param name="at">The request's send time, from <see cref="Stopwatch.GetTimestamp"/>.</param>
+    /// <param name="at">The request's send time, from <see cref="TimeProvider.GetTimestamp"/>.</param>
     public AppendRequest? TakeAcknowledged(PeerConnection connection, out long at)
     {
         at = 0;

@@ -11,6 +11,7 @@ using Consul.Fast.Daemon.Config.Origins;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Config.Sources;
 using Consul.Fast.Daemon.Telemetry;
+using Consul.Fast.Daemon.Telemetry.Load;
 using Consul.Fast.Daemon.Telemetry.Logging;
 using Consul.Fast.Daemon.Telemetry.Metrics;
 using Consul.Fast.Net.Buffers;
@@ -115,6 +116,7 @@ internal sealed class AgentCommand : ICommand
         metrics.Declare(KnownMetrics.For(config.Server.Enabled));
         using var gauges = new RuntimeGauges(
             metrics, config.ApiVersion, new DropReports(metrics, [.. logging.Sinks, error.Sink, .. sinks.All], logger));
+        using ResourceGauges? resources = config.Server.Enabled ? new(metrics, TimeProvider.System, ResourceUsage.ReadProcess) : null;
         using var hostGauges = HostGauges.Start(config, metrics, TimeProvider.System, logger);
         logging.Start(config.Logging.Json ? "" : Banner.Format(config));
         AutoConfigEnrollment? servers = config.AutoConfig.Enabled

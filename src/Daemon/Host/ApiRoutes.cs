@@ -21,7 +21,7 @@ internal static class ApiRoutes
         CredentialStore? credentials = null)
     {
         string datacenter = context.Config.Node.Datacenter;
-        var routes = new RouteTable(sampler);
+        var routes = new RouteTable(sampler) { Metrics = context.Metrics };
         var authorization = new AgentAuthorization(callers, caches.Cache.Authorizer, context.Config.Node.Name);
         var memory = new ResponseCacheBudget();
         MapPage(routes, context.Config);
@@ -63,7 +63,7 @@ internal static class ApiRoutes
         new AgentIssuerEndpoint(credentials, context.Time).Map(routes);
         new DnsAccessEndpoint(tokens, authorization).Map(routes);
         UnsupportedEndpoint.Map(routes);
-        new AgentTopEndpoint(routes.Sampler, authorization).Map(routes);
+        new AgentTopEndpoint(routes.Sampler, authorization, context.Time).Map(routes);
         foreach (Route route in routes.Routes)
         {
             if (callers.IsEnabled && route.Traits.BodyPermission is { } resources) route.BodyGate = new BodyGate(callers, resources);

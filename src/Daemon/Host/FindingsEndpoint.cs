@@ -14,7 +14,8 @@ namespace Consul.Fast.Daemon.Host;
 /// </summary>
 internal sealed class FindingsEndpoint(RouteTable routes, AgentAuthorization authorization, TimeProvider time, ILogger logger)
 {
-    private static readonly HashSet<string> s_areas = [Areas.Backups, Areas.Certificates, Areas.Federation, Areas.Peering];
+    private static readonly HashSet<string> s_areas =
+        [Areas.Backups, Areas.Certificates, Areas.Federation, Areas.Peering, Areas.Performance];
 
     /// <summary>Needs no <see cref="RouteTraits.BlockedWith"/> routes, because each subrequest is checked separately.</summary>
     public void Map() => routes.Add(

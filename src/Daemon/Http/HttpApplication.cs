@@ -27,7 +27,7 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
     /// <summary>Few clients show response headers, so warnings are also logged, at a limited rate.</summary>
     private readonly LogThrottle _warningLog = LogThrottle.OncePer(TimeSpan.FromMinutes(1), TimeProvider.System);
 
-    private readonly WatchLimiter _watches = new(logger);
+    private readonly WatchLimiter _watches = new(logger, routes.Metrics);
 
     private volatile HttpOptions _options = options;
 
@@ -228,7 +228,11 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
         exchange.Route?.Timings?.Record(exchange.Method, start, exchange.ErrorText is not null);
         if (exchange.Options.Overload is { IsCounting: true } overload && exchange.Route?.IsApi == true) overload.Count(exchange.Requester);
         if (routes.Sampler.IsActive && exchange.Route?.IsApi == true)
-            routes.Sampler.Record(exchange.RemoteIp, exchange.Token(), $"{exchange.Method} {exchange.Path}", start);
+        {
+            bool isBlocking = exchange.IsBlockingQuery || exchange.IsLongRunning;
+            routes.Sampler.Record(exchange.RemoteIp, exchange.Token(), $"{exchange.Method} {exchange.Path}", start, isBlocking);
+        }
+
         if (!logger.IsEnabled(LogLevel.Debug)) return;
         string latency = GoDuration.Format(Stopwatch.GetElapsedTime(start));
         HttpLog.RequestFinished(logger, exchange.Method, LogUrl.Redact(exchange.RawTarget), exchange.RemoteEndPoint, latency);

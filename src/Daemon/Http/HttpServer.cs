@@ -56,7 +56,7 @@ internal sealed class HttpServer : IAsyncDisposable
         _options = options;
         _logger = logger;
         Application = new HttpApplication(routes, options, logger, meter);
-        _limiter = new HttpConnectionLimiter(options.Limits, logger);
+        _limiter = new HttpConnectionLimiter(options.Limits, logger, routes.Metrics);
         _tls = tls ?? TlsContext.None;
         var handshakes = new HttpsHandshakes(_tls, options.Limits.HttpsHandshakeTimeout, logger);
         _direct = new DirectServer(Application, _limiter, handshakes, HeadMax, logger);

@@ -22,9 +22,9 @@ internal sealed class WatchedMethod(RpcMethod method, RequestSampler sampler, Ov
     private async ValueTask CountAsync(RpcCall call)
     {
         long start = Stopwatch.GetTimestamp();
-        string client = call.Remote.Address.ToString(), secret = GetSecret(call.Body.Span);
+        string client = sampler.GetRpcClient(call.Remote.Address), secret = GetSecret(call.Body.Span);
         await method.InvokeAsync(call);
-        sampler.Record(client, secret, Name, start);
+        sampler.Record(client, secret, Name, start, call.IsBlocking);
     }
 
     private static string GetSecret(ReadOnlySpan<byte> request)

@@ -3,6 +3,7 @@ using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Server.Load;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Storage.State;
 
@@ -35,6 +36,9 @@ internal interface IServerContext
 
     /// <summary>The sink for the services' metrics.</summary>
     IMetrics Metrics => NoMetrics.Instance;
+
+    /// <summary>Null if the server does not retain its metrics.</summary>
+    LoadMonitor? Load => null;
 
     string Datacenter { get; }
 

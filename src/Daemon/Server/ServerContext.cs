@@ -5,6 +5,8 @@ using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Server.Load;
+using Consul.Fast.Daemon.Telemetry.Metrics;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Gossip.Node;
 using Consul.Fast.Net.Metrics;
@@ -24,7 +26,7 @@ namespace Consul.Fast.Daemon.Server;
 /// <param name="AddRenewalMethods">Adds the handlers that renew client certificates.</param>
 internal sealed record ServerDependencies(
     AgentConfig Config, LocalPool Lan, IGossipPool? Wan, Func<string> MasterToken, ClusterIdentity Cluster, TlsContext Tls,
-    Func<string> ReplicationToken, TimerWheel Timers, TimeProvider Time, IMetrics Metrics, ILoggerFactory Loggers, INetwork Network,
+    Func<string> ReplicationToken, TimerWheel Timers, TimeProvider Time, MetricsRegistry Metrics, ILoggerFactory Loggers, INetwork Network,
     Func<ILogStore, ILogStore>? WrapLog, Action<MethodTable> AddRenewalMethods);
 
 /// <summary>The immutable context that a server's services and leader routines are built from. It is complete before any of them.</summary>
@@ -58,6 +60,8 @@ internal sealed class ServerContext(
     public ITokenResolver Tokens => tokens;
 
     public IMetrics Metrics => agent.Metrics;
+
+    public LoadMonitor Load => field ??= new(this, agent.Metrics, Logger);
 
     public string Datacenter => agent.Config.Node.Datacenter;
 

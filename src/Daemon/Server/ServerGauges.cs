@@ -8,7 +8,7 @@ using Consul.Fast.Storage.State;
 
 namespace Consul.Fast.Daemon.Server;
 
-/// <summary>Emits a server's progress gauges every second, and its state usage gauges every few seconds.</summary>
+/// <summary>Emits a server's progress gauges every second, and its state usage gauges and bottlenecks every few seconds.</summary>
 internal sealed class ServerGauges : IDisposable
 {
     /// <summary>
@@ -84,7 +84,9 @@ internal sealed class ServerGauges : IDisposable
         {
             if (_isStopped) return;
             ReportProgress();
-            if (_seconds++ % SecondsPerCount == 0) ReportHoldings();
+            if (_seconds++ % SecondsPerCount != 0) return;
+            ReportHoldings();
+            _server.Load?.LogBottlenecks();
         }
         finally
         {

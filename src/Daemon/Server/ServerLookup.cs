@@ -31,6 +31,10 @@ internal sealed class ServerLookup(string datacenter)
     /// <summary>Returns the server whose RPC address is this <c>ip:port</c>, or null.</summary>
     public ServerTags? ByAddress(string ipPort) => _known.ByAddress.GetValueOrDefault(ipPort);
 
+    /// <summary>Returns the server on a host, or null if the host has none or several. Visits every server.</summary>
+    public ServerTags? FindOnHost(IPAddress host) =>
+        All.Where(server => server.Address.Address.Equals(host)).ToArray() is [var only] ? only : null;
+
     /// <summary>Returns the RPC address of the server with this Raft ID, or null if the pool does not know the server.</summary>
     public string? GetAddress(string id) => _known.AddressById.GetValueOrDefault(id);
 

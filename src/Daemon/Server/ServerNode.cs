@@ -120,6 +120,7 @@ internal sealed class ServerNode : IAgentRole
         (_snapshots, _schedule, _routes, _grpc) = (snapshots, schedule, routed, grpc);
         Dataplanes = ServerDataplanes.Create(rpc, methods, routed);
         Overload = OverloadGuard.Create(config, server.Tokens, time, metrics, loggers);
+        Sampler = CreateSampler();
         RpcRegistry registry = methods.OnWire(routed.Others, time, Sampler, Overload);
         RpcRegistry insecure = InsecureServices.CreateRegistry(server, routed.Others, autoConfig, audit);
         _port = new RpcPort(config, registry, insecure, routed.Others.Snapshots, raft, grpc, tls, timers, metrics, loggers);
@@ -154,7 +155,7 @@ internal sealed class ServerNode : IAgentRole
     public RpcServices Services => _routes.Own;
 
     /// <summary>Counts this agent's RPC and HTTP requests.</summary>
-    public RequestSampler Sampler { get; } = new();
+    public RequestSampler Sampler { get; }
 
     public OverloadGuard Overload { get; }
 
@@ -430,6 +431,12 @@ internal sealed class ServerNode : IAgentRole
     }
 
     /// <summary>Returns null unless <c>bootstrap_expect</c> is set.</summary>
+    private RequestSampler CreateSampler() => new()
+    {
+        FindServer = host => Network.Servers.FindOnHost(host) is { } other && other.Id != Config.Node.Id ? other.ShortName : null,
+        ListBlockingRpcs = () => _port.ListBlockingCalls(),
+    };
+
     private static Bootstrapper? CreateBootstrapper(ServerContext server) =>
         server.Agent.Config.Server.BootstrapExpect is > 0 and int expected
             ? new Bootstrapper(

@@ -45,6 +45,9 @@ public interface IHostInfo
     /// <summary>Returns the name and the CPU time in nanoseconds of each thread of this process, by thread ID.</summary>
     IReadOnlyDictionary<string, (string Name, long Time)> ReadThreads();
 
+    /// <summary>Returns how much this process has waited for a core. Does not throw; unknown values are 0.</summary>
+    CpuContention ReadCpuContention();
+
     long CountThreads();
 
     /// <summary>Returns the number of file descriptors or handles that this process has open.</summary>
@@ -66,6 +69,13 @@ public sealed record HostAddress(string InterfaceName, IPAddress Address, int Pr
 
     public bool SupportsMulticast { get; init; }
 }
+
+/// <summary>Totals that only serve to compute differences, and the current CPU quota.</summary>
+/// <param name="Waited">The time for which threads were ready to run, but had no core.</param>
+/// <param name="Waits">The number of times that a thread got a core.</param>
+/// <param name="Throttled">The length of the scheduler's periods in which the quota ran out.</param>
+/// <param name="QuotaCores">0 if there is no quota.</param>
+public readonly record struct CpuContention(TimeSpan Waited, long Waits, TimeSpan Throttled, double QuotaCores);
 
 public enum ProcessLimit
 {

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using Consul.Fast.Net.Metrics;
 
 namespace Consul.Fast.Net.Transport;
 
@@ -17,6 +18,9 @@ public sealed class ConnectionLimiter(int limit)
         set => _limit = value;
     }
 
+    /// <summary>Counts the rejected connections.</summary>
+    public IMetricSeries Rejections { get; init; } = NoMetrics.Instance;
+
     /// <summary>Number of source addresses with open connections.</summary>
     public int Sources => _open.Count;
 
@@ -32,6 +36,7 @@ public sealed class ConnectionLimiter(int limit)
         int open = _open.AddOrUpdate(Plain(source), 1, static (_, count) => count + 1);
         if (limit <= 0 || open <= limit) return true;
         Leave(source);
+        Rejections.Record(1);
         return false;
     }
 

@@ -8,6 +8,8 @@ internal sealed class MemoryNetwork(TimeProvider time, int seed)
 {
     private const int ServerPort = 8300, SlowSegmentBytes = 4096;
 
+    private static readonly TimeSpan s_retransmissionTimeout = TimeSpan.FromMilliseconds(200);
+
     private readonly Random _random = new(seed);
     private readonly Dictionary<IPAddress, MemoryHost> _hosts = [];
     private readonly List<HashSet<IPAddress>> _partitions = [];
@@ -25,6 +27,9 @@ internal sealed class MemoryNetwork(TimeProvider time, int seed)
 
     /// <summary>The longest one-way delay between two hosts. Each segment and datagram draws its own.</summary>
     public TimeSpan MaxDelay { get; set; }
+
+    /// <summary>The probability that a TCP segment between two hosts is lost, so that it arrives only after a retransmission.</summary>
+    public double SegmentLossRate { get; set; }
 
     /// <summary>Guards the state of the network and of all its hosts and sockets. No continuation runs while it is held.</summary>
     internal Lock Gate { get; } = new();
@@ -132,6 +137,8 @@ internal sealed class MemoryNetwork(TimeProvider time, int seed)
     {
         DateTimeOffset now = time.GetUtcNow();
         TimeSpan delay = DrawDelay(link.From, link.To);
+        if (SegmentLossRate > 0 && bytes > 0 && !link.From.Equals(link.To) && _random.NextDouble() < SegmentLossRate)
+            delay += s_retransmissionTimeout;
         if (FindRate(link) is { } rate)
         {
             link.BusyUntil = (link.BusyUntil > now ? link.BusyUntil : now) + TimeSpan.FromSeconds(bytes / (double)rate);

@@ -8,6 +8,7 @@ using System.Text;
 using Consul.Fast.Daemon.Http;
 using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Tests.Pools;
+using Consul.Fast.Net.Metrics;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Http;
@@ -103,7 +104,7 @@ public sealed class HttpServerTests
     public void Only_loopback_gets_the_higher_limit(string address, int expected)
     {
         var limiter = new HttpConnectionLimiter(
-            new() { HttpMaxConnectionsPerClient = 1, HttpMaxConnectionsPerLoopbackClient = 3 }, NullLogger.Instance);
+            new() { HttpMaxConnectionsPerClient = 1, HttpMaxConnectionsPerLoopbackClient = 3 }, NullLogger.Instance, NoMetrics.Instance);
 
         Assert.Equal(expected, Enumerable.Range(0, 5).Count(_ => limiter.TryEnter(IPAddress.Parse(address))));
     }

@@ -50,11 +50,12 @@ public sealed class HostAlertTests : IDisposable
     }
 
     [PeerFact(PeerProgram.Prometheus)]
-    public Task Certificate_and_peering_rules_pass_their_unit_tests() => _cluster.Network.RunAsync(
+    public Task Rules_pass_their_unit_tests() => _cluster.Network.RunAsync(
     [
         PeerProgram.Locate(PeerProgram.Promtool), "test", "rules",
         Path.Combine(Checkout.Root(), "tests", "Interop", "Programs", "certificate-alerts.yml"),
         Path.Combine(Checkout.Root(), "tests", "Interop", "Programs", "peering-alerts.yml"),
+        Path.Combine(Checkout.Root(), "tests", "Interop", "Programs", "performance-alerts.yml"),
     ]);
 
     public void Dispose() => _cluster.Dispose();

@@ -45,8 +45,10 @@ internal sealed partial class PrometheusServer(SecuredCluster cluster)
     public Task WaitForSeriesAsync(string query) => cluster.WaitAsync(async () => (await QueryAsync(query)).Length > 0, query);
 
     /// <summary>Returns the alerts that a query selects, sorted and separated by spaces.</summary>
+    /// <remarks>Omits the alerts on performance, which a loaded test machine raises rightly.</remarks>
     public async Task<string> ListAlertsAsync(string query) => string.Join(' ', (await QueryAsync(query))
         .Select(static series => series.GetProperty("metric"))
+        .Where(static labels => !(labels.TryGetProperty("area", out JsonElement area) && area.ValueEquals("performance")))
         .Select(static labels => labels.GetProperty("alertname").GetString()
             + (labels.TryGetProperty("instance", out JsonElement instance) ? $"@{instance}" : ""))
         .Order(StringComparer.Ordinal));

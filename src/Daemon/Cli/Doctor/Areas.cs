@@ -14,6 +14,7 @@ internal static class Areas
     public const string Kv = "kv";
     public const string Membership = "membership";
     public const string Peering = "peering";
+    public const string Performance = "performance";
     public const string Quorum = "quorum";
     public const string Replication = "replication";
     public const string Services = "services";
@@ -25,8 +26,8 @@ internal static class Areas
 
     public static readonly string[] All =
     [
-        Acls, Backups, Certificates, Clocks, Disks, Dns, Federation, GossipKeys, Kv, Membership, Peering, Quorum, Replication, Services,
-        Settings, Versions,
+        Acls, Backups, Certificates, Clocks, Disks, Dns, Federation, GossipKeys, Kv, Membership, Peering, Performance, Quorum, Replication,
+        Services, Settings, Versions,
     ];
 
     /// <summary>The values that <c>-only</c> accepts.</summary>

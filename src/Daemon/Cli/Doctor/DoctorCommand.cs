@@ -37,11 +37,11 @@ internal sealed class DoctorCommand : ClientCommand
 
           Checks a running cluster through one of its agents: quorum, missing servers,
           disk space, backups, clock skew, every agent's certificate and CA, gossip
-          keys, versions, federated datacenters, peerings and unhealthy services. On
-          that agent, it also checks membership, security settings, the DNS token,
-          ignored settings and rejected registrations. Causes are listed before their
-          symptoms. Where possible, a finding includes a command that fixes or explains
-          the problem.
+          keys, versions, federated datacenters, peerings, unhealthy services, and what
+          slows the servers down. On that agent, it also checks membership, security
+          settings, the DNS token, ignored settings and rejected registrations. Causes
+          are listed before their symptoms. Where possible, a finding includes a command
+          that fixes or explains the problem.
 
           The exit code is 2 if a finding is CRITICAL or a WARNING, otherwise 1 if a
           check could not run (UNKNOWN), and otherwise 0. An ADVISORY, such as missing

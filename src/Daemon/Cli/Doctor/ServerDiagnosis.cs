@@ -15,7 +15,8 @@ internal sealed class ServerDiagnosis(DoctorClient client, Diagnosis diagnosis, 
     private static readonly TimeSpan s_clockTolerance = TimeSpan.FromSeconds(1);
 
     /// <summary>The areas that only a server's own report covers.</summary>
-    private static readonly string[] s_reportAreas = [Areas.Backups, Areas.Certificates, Areas.Clocks, Areas.Disks, Areas.Kv];
+    private static readonly string[] s_reportAreas =
+        [Areas.Backups, Areas.Certificates, Areas.Clocks, Areas.Disks, Areas.Kv, Areas.Performance];
 
     public static string[] CheckedAreas => [.. s_reportAreas, Areas.Quorum, Areas.Replication, Areas.Versions];
 
@@ -66,6 +67,7 @@ internal sealed class ServerDiagnosis(DoctorClient client, Diagnosis diagnosis, 
         foreach (SurveyedServer server in reporting) Check(server);
         Compare(reporting, isComplete: reporting.Length == servers.Length);
         KvStoreDiagnosis.Check(reporting, diagnosis);
+        PerformanceDiagnosis.Check(servers, diagnosis);
         StateLevelDiagnosis.Check(servers, diagnosis, remedies);
         // Only a leader replicates, and the request would wait for one.
         HasLeader = reporting.Any(static each => each.Leader == each.Address);

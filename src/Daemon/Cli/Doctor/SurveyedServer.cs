@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Daemon.Telemetry.Load.Core;
 
 namespace Consul.Fast.Daemon.Cli.Doctor;
 
@@ -77,6 +78,8 @@ internal sealed class SurveyedServer(JsonElement item)
     public long KvHistoryBytes { get; } = (long)item.Field("Report").Number("KVHistoryBytes");
 
     public long KvStoreLimitBytes { get; } = (long)item.Field("Report").Number("KVStoreLimitBytes");
+
+    public ServerFigures Figures { get; } = LoadSurvey.Read(item, LoadPeriod.Minute);
 
     private static int? ReadLevel(JsonElement item, string name) =>
         item.Field(name) is { ValueKind: JsonValueKind.Number } level ? (int)level.Real() : null;

@@ -30,10 +30,13 @@ internal sealed class OperatorTopCommand : OperatorCommand
           Counts an agent's requests for a few seconds, and shows the clients, tokens
           and paths with the most requests. On a server, RPCs from other agents are
           included. Tokens are identified by accessor ID; the descriptions of tokens
-          other than your own need acl:read. Blocking queries are counted when they
-          complete. Each agent reports only its own clients. Secrets, and names that
-          your token may not read, are shown as <hidden>. A last table lists the clients
-          whose expensive requests are queued by overload protection.
+          other than your own need acl:read. Each agent reports only its own clients:
+          for requests that another server forwarded, a note names that server.
+          Secrets, and names that your token may not read, are shown as <hidden>.
+
+          Blocking queries are counted when they complete, and are not part of the mean
+          time. Further tables list the blocking queries and streams that are waiting,
+          and the clients whose expensive requests are queued by overload protection.
 
               $ consul-fast operator top
               $ consul-fast operator top -seconds=30 -limit=3 -http-addr=10.0.0.1:8500
@@ -63,25 +66,43 @@ internal sealed class OperatorTopCommand : OperatorCommand
         var text = new StringBuilder($"{root.Number("Requests")} requests in {seconds.ToString(CultureInfo.InvariantCulture)} seconds");
         foreach ((string name, string title) in ((string, string)[])[("Clients", "Client"), ("Tokens", "Token"), ("Paths", "Request")])
         {
-            List<string[]> rows = [[title, "Per Second", "Mean Time"]];
-            rows.AddRange(root.Items(name).Take(limit).Select(item =>
-            {
-                double requests = item.Number("Requests");
-                return new[]
-                {
-                    TokenLabel.Format(item, "Name", isTerminal),
-                    (requests / seconds).ToString("0.0", CultureInfo.InvariantCulture),
-                    (item.Field("Milliseconds").Real() / requests).ToString("0.00' ms'", CultureInfo.InvariantCulture),
-                };
-            }));
-            if (rows.Count > 1) text.Append("\n\n").Append(TextTable.Columns(rows));
+            string[][] rows = [.. root.Items(name).Take(limit).Select(row => DescribeRow(row, seconds, isTerminal))];
+            AppendWithNotes(text, [title, "Per Second", "Mean Time"], rows);
         }
 
+        AppendWithNotes(text, ["Waiting Client", "Request", "Waiting"], [.. root.Items("Watchers").Take(limit).Select(DescribeWatchers)]);
         string[][] backlogs = [.. root.Items("Backlogs").Take(limit).Select(backlog => DescribeBacklog(backlog, isTerminal))];
         string[] header = ["Queued Client", "Token", "Queued", "Delay", "Rejected", "State"];
         if (backlogs.Length > 0) text.Append("\n\n").Append(TextTable.Columns([header, .. backlogs]));
         return text.ToString();
     }
+
+    /// <summary>Appends a table unless it is empty. Each row ends with a note, whose column is omitted if all are empty.</summary>
+    private static void AppendWithNotes(StringBuilder text, string[] header, string[][] rows)
+    {
+        if (rows.Length == 0) return;
+        if (rows.Any(static row => row[^1].Length > 0)) header = [.. header, "Note"];
+        text.Append("\n\n").Append(TextTable.Columns([header, .. rows.Select(static row => row[^1].Length > 0 ? row : row[..^1])]));
+    }
+
+    private static string[] DescribeRow(JsonElement row, double seconds, bool isTerminal)
+    {
+        double requests = row.Number("Requests"), blocking = row.Number("Blocking"), timed = requests - blocking;
+        string[] notes = [blocking > 0 ? $"{row.Number("Blocking")} of {row.Number("Requests")} blocking" : "", DescribeServer(row)];
+        return
+        [
+            TokenLabel.Format(row, "Name", isTerminal),
+            (requests / seconds).ToString("0.0", CultureInfo.InvariantCulture),
+            timed > 0 ? (row.Field("Milliseconds").Real() / timed).ToString("0.00' ms'", CultureInfo.InvariantCulture) : "-",
+            string.Join(", ", notes.Where(static note => note.Length > 0)),
+        ];
+    }
+
+    private static string[] DescribeWatchers(JsonElement row) =>
+        [row.Text("Client"), row.Text("Request"), row.Number("Waiting").ToString(CultureInfo.InvariantCulture), DescribeServer(row)];
+
+    private static string DescribeServer(JsonElement row) =>
+        row.Text("Server") is { Length: > 0 } server ? $"forwarded by server {server}; run top there for its clients" : "";
 
     private static string[] DescribeBacklog(JsonElement backlog, bool isTerminal) =>
     [

@@ -1,6 +1,8 @@
 using System.Net;
 using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Telemetry.Load;
 using Consul.Fast.Net;
+using Consul.Fast.Net.Metrics;
 using Consul.Fast.Net.Transport;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
@@ -11,7 +13,7 @@ namespace Consul.Fast.Daemon.Http;
 /// Limits the connections per source address. A connection over the limit immediately gets a fixed 429 response and is closed. Clients on
 /// Unix sockets are not counted. Thread safe.
 /// </summary>
-internal sealed class HttpConnectionLimiter(LimitConfig limits, ILogger logger)
+internal sealed class HttpConnectionLimiter(LimitConfig limits, ILogger logger, IMetrics metrics)
 {
     private static readonly TimeSpan WriteBudget = TimeSpan.FromMilliseconds(10);
 
@@ -21,7 +23,11 @@ internal sealed class HttpConnectionLimiter(LimitConfig limits, ILogger logger)
         .. "Your IP is issuing too many concurrent connections, please rate limit your calls\n"u8,
     ];
 
-    private readonly ConnectionLimiter _limiter = new(limit: 0);
+    private readonly ConnectionLimiter _limiter = new(limit: 0)
+    {
+        Rejections = metrics.Series(MetricKind.Counter, LoadMetrics.HttpConnectionsRejected),
+    };
+
     private readonly LogThrottle _rejections = LogThrottle.OncePer(TimeSpan.FromMinutes(1), TimeProvider.System);
     private volatile LimitConfig _limits = limits;
 

@@ -1,13 +1,18 @@
+using System.Collections.Concurrent;
+using System.Net;
+using Consul.Fast.Daemon.Http.Routing;
+using Consul.Fast.Daemon.Telemetry.Load;
 using Consul.Fast.Net;
+using Consul.Fast.Net.Metrics;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Http;
 
 /// <summary>
 /// Limits the blocking queries and streams of all clients together. A connection limit cannot protect the agent's memory from them, because
-/// it ignores HTTP/2 streams, Unix sockets and the number of addresses. Thread safe.
+/// it ignores HTTP/2 streams, Unix sockets and the number of addresses. Also counts them by client and route. Thread safe.
 /// </summary>
-internal sealed class WatchLimiter(ILogger logger)
+internal sealed class WatchLimiter(ILogger logger, IMetrics metrics)
 {
     public const string Rejection = "too many blocking queries and streams for this agent's memory; close those that are unused, "
         + "give the agent more memory, or set limits.http_max_conns_per_client to replace this limit";
@@ -15,28 +20,78 @@ internal sealed class WatchLimiter(ILogger logger)
     /// <summary>The buffers of a TLS connection need about twice the memory of a watch.</summary>
     private const int OwnTlsConnectionWeight = 3;
 
+    /// <summary>Groups without watches are retained up to this number, so that a client's next query allocates nothing.</summary>
+    private const int GroupsRetained = 1024;
+
+    private readonly ConcurrentDictionary<(IPAddress? Client, Route? Route), Group> _groups = new();
     private readonly LogThrottle _rejections = LogThrottle.OncePer(TimeSpan.FromMinutes(1), TimeProvider.System);
     private long _total;
+
+    /// <summary>The number of groups that may be added before those without watches are removed.</summary>
+    private int _addsUntilCleanup = GroupsRetained;
 
     /// <summary>Counts a watch until its permit is released, or returns false if it exceeds the limit in the exchange's options.</summary>
     public bool TryEnter(HttpExchange exchange, out Permit permit)
     {
         int weight = exchange.HasOwnTlsConnection ? OwnTlsConnectionWeight : 1;
-        permit = new Permit(this, weight);
+        permit = new Permit(EnterGroup(exchange), weight);
         if (Interlocked.Add(ref _total, weight) <= exchange.Options.MaxWatches) return true;
         permit.Release();
+        metrics.IncrCounter(LoadMetrics.WatchesRejected);
         if (_rejections.ShouldLog()) HttpLog.TooManyWatches(logger, exchange.RemoteEndPoint, exchange.Options.MaxWatches);
         return false;
     }
 
-    /// <summary>One watch's part of the limit; the default value holds nothing. Only one copy may be released.</summary>
-    internal struct Permit(WatchLimiter limiter, int weight)
+    /// <summary>Returns the number of watches by client and route. The client is null for a Unix socket.</summary>
+    public IEnumerable<(IPAddress? Client, Route? Route, int Count)> List() =>
+        _groups.Select(static each => (each.Key.Client, each.Key.Route, each.Value.Count)).Where(static each => each.Count > 0);
+
+    private Group EnterGroup(HttpExchange exchange)
     {
-        public readonly bool IsHeld => limiter is not null;
+        (IPAddress?, Route?) key = (exchange.RemoteAddress, exchange.Route);
+        if (!_groups.TryGetValue(key, out Group? group))
+        {
+            if (Interlocked.Decrement(ref _addsUntilCleanup) == 0) RemoveEmptyGroups();
+            group = _groups.GetOrAdd(key, new Group(this));
+        }
+
+        group.Add(1);
+        return group;
+    }
+
+    /// <summary>A watch that enters a group during its removal is missing from <see cref="List"/>, but counts against the limit.</summary>
+    private void RemoveEmptyGroups()
+    {
+        foreach (KeyValuePair<(IPAddress?, Route?), Group> each in _groups)
+        {
+            if (each.Value.Count == 0) _groups.TryRemove(each);
+        }
+
+        Volatile.Write(ref _addsUntilCleanup, Math.Max(GroupsRetained, _groups.Count));
+    }
+
+    /// <summary>The watches of one client on one route.</summary>
+    internal sealed class Group(WatchLimiter limiter)
+    {
+        private int _count;
+
+        public WatchLimiter Limiter => limiter;
+
+        public int Count => Volatile.Read(ref _count);
+
+        public void Add(int count) => Interlocked.Add(ref _count, count);
+    }
+
+    /// <summary>One watch's part of the limit; the default value holds nothing. Only one copy may be released.</summary>
+    internal struct Permit(Group group, int weight)
+    {
+        public readonly bool IsHeld => group is not null;
 
         public void Release()
         {
-            if (IsHeld) Interlocked.Add(ref limiter._total, -weight);
+            if (!IsHeld) return;
+            Interlocked.Add(ref group.Limiter._total, -weight);
+            group.Add(-1);
             this = default;
         }
     }

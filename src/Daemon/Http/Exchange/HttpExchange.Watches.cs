@@ -8,6 +8,8 @@ internal sealed partial class HttpExchange
     private WatchLimiter _watches = null!;
     private WatchLimiter.Permit _watchPermit;
 
+    internal WatchLimiter Watches => _watches;
+
     internal bool IsBlockingQuery => _query.Count > 0 && (_query.Has("index") || _query.Has("hash")) && HttpMethods.IsGet(Method);
 
     internal bool HasOwnTlsConnection => _request.Scheme == Uri.UriSchemeHttps && !HttpProtocol.IsHttp2(_request.Protocol);

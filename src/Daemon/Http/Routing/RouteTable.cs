@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Telemetry.Traffic;
+using Consul.Fast.Net.Metrics;
 
 namespace Consul.Fast.Daemon.Http.Routing;
 
@@ -21,6 +22,9 @@ internal sealed class RouteTable(RequestSampler? sampler = null)
 
     /// <summary>Counts requests while a <c>/v1/agent/top</c> request is active.</summary>
     public RequestSampler Sampler { get; } = sampler ?? new RequestSampler();
+
+    /// <summary>Counts the connections and watches that the limits reject.</summary>
+    public IMetrics Metrics { get; init; } = NoMetrics.Instance;
 
     /// <summary>Null if auditing is disabled.</summary>
     public HttpAudit? Audit { get; set; }

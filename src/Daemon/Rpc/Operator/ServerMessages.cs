@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Telemetry.Load.Core;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 
@@ -84,6 +85,14 @@ public sealed record ServerReport
     /// <summary>The size limit for the KV store that the server enforces while it is the leader; 0 if it has none.</summary>
     [Field("KVStoreLimitBytes")]
     public long KvStoreLimitBytes { get; init; }
+
+    /// <summary>
+    /// The typical figures of the last minute: each is the median of its means over ten seconds. Null for Consul.Fast 0.3.0.
+    /// </summary>
+    public ServerLoad? Load { get; init; }
+
+    /// <summary>The mean figures of the last 5 to 15 seconds. Null for Consul.Fast 0.3.0.</summary>
+    public ServerLoad? RecentLoad { get; init; }
 }
 
 /// <summary>The status of a server in the datacenter, as observed by another server.</summary>

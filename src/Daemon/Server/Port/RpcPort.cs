@@ -1,10 +1,12 @@
 using System.Collections.Concurrent;
+using System.Net;
 using Consul.Fast.Consensus.Transport;
 using Consul.Fast.Daemon.Audit;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Server.Grpc;
+using Consul.Fast.Daemon.Telemetry.Load;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Net.Tls;
@@ -58,7 +60,10 @@ internal sealed class RpcPort : IProtocolHandlers, IAsyncDisposable
         _server = new RpcServer(Track(methods), new RpcServerSettings(), timers, _logger, metrics);
         _insecure = new RpcServer(Track(insecure), new RpcServerSettings(), timers, _logger, metrics);
         _snapshots = new SnapshotExchange(snapshots, timers.Time);
-        _limiter = new ConnectionLimiter(config.Limits.RpcMaxConnectionsPerClient);
+        _limiter = new ConnectionLimiter(config.Limits.RpcMaxConnectionsPerClient)
+        {
+            Rejections = metrics.Series(MetricKind.Counter, LoadMetrics.RpcConnectionsRejected),
+        };
         _switch = new ProtocolSwitch(this, tls, timers, _logger)
         {
             HandshakeTimeout = config.Limits.RpcHandshakeTimeout,
@@ -87,6 +92,9 @@ internal sealed class RpcPort : IProtocolHandlers, IAsyncDisposable
             throw new IOException("Failed to start Consul server: Failed to start RPC layer: " + exception.Message, exception);
         }
     }
+
+    /// <inheritdoc cref="RpcServer.ListBlockingCalls"/>
+    public IReadOnlyList<(IPAddress Caller, string Method)> ListBlockingCalls() => _server.ListBlockingCalls();
 
     /// <summary>Applies the reloadable settings. Existing connections stay open.</summary>
     public void Reload(AgentConfig config)

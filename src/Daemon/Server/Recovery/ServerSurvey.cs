@@ -7,6 +7,7 @@ using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Server.Connect;
+using Consul.Fast.Daemon.Telemetry.Load.Core;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Net.Timers;
@@ -189,6 +190,8 @@ internal sealed class ServerSurvey(
             KvStoreBytes = KvStoreSize.Measure(server.Store.Current),
             KvHistoryBytes = KvStoreSize.MeasureHistory(server.Store.Current),
             KvStoreLimitBytes = server.KvQuota.Limit,
+            Load = server.Load?.Read(LoadPeriod.Minute),
+            RecentLoad = server.Load?.Read(LoadPeriod.Recent),
         };
     }
 

@@ -42,6 +42,12 @@ internal sealed class MetricSeries : IMetricSeries
     /// <summary>False while a filter drops this series.</summary>
     public bool Enabled { get; internal set; } = true;
 
+    /// <summary>Whether the server survey reads this series, which then has values even while a filter drops it.</summary>
+    public bool IsLoadFigure { get; init; }
+
+    /// <summary>The last recorded value.</summary>
+    public double Last => Volatile.Read(ref _gauge);
+
     /// <summary>The Prometheus help text, or empty if there is none.</summary>
     public string Help { get; init; } = "";
 
@@ -51,7 +57,7 @@ internal sealed class MetricSeries : IMetricSeries
     /// <summary>Adds to a counter, records a sample, or sets a gauge.</summary>
     public void Record(double value)
     {
-        if (!Enabled) return;
+        if (!Enabled && !IsLoadFigure) return;
         long ticks = _registry.Ticks;
         long interval = ticks / IntervalLength.Ticks;
         lock (_gate)
@@ -66,7 +72,7 @@ internal sealed class MetricSeries : IMetricSeries
             _quantiles?.Add(value, ticks);
         }
 
-        _registry.Forward(this, value);
+        if (Enabled) _registry.Forward(this, value);
     }
 
     /// <summary>Reads one interval's aggregate. Returns false if the series had no values in that interval.</summary>

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Telemetry.Load;
 using Consul.Fast.Net.Metrics;
 
 namespace Consul.Fast.Daemon.Telemetry.Metrics;
@@ -24,6 +25,9 @@ internal sealed class MetricsRegistry : IMetrics
     private readonly long _startTimestamp;
     private readonly long _firstInterval;
     private readonly Dictionary<string, string> _help = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, ConcurrentStack<MetricSeries>> _loadSeries =
+        LoadMetrics.All.ToDictionary(static name => name, static _ => new ConcurrentStack<MetricSeries>(), StringComparer.Ordinal);
+
     private volatile PrefixFilter _filter;
 
     /// <param name="hostname">Included in gauge names if the configuration asks for it.</param>
@@ -109,6 +113,9 @@ internal sealed class MetricsRegistry : IMetrics
         }
     }
 
+    /// <summary>Returns the series of one of the <see cref="LoadMetrics"/>. Some may have no values.</summary>
+    internal IEnumerable<MetricSeries> FindLoadSeries(string name) => _loadSeries[name];
+
     internal void Forward(MetricSeries series, double value)
     {
         for (int i = 0; i < _sinks.Count; i++) _sinks[i].Record(series, value);
@@ -119,6 +126,7 @@ internal sealed class MetricsRegistry : IMetrics
         var values = new List<(MetricSeries, Aggregate)>();
         foreach (MetricSeries series in All())
         {
+            if (series is { IsLoadFigure: true, Enabled: false }) continue;
             if (series.TryRead(interval, out Aggregate aggregate)) values.Add((series, aggregate));
         }
 
@@ -134,10 +142,13 @@ internal sealed class MetricsRegistry : IMetrics
     private MetricSeries Create(MetricKind kind, string name, MetricLabel[] labels)
     {
         string full = string.Create(CultureInfo.InvariantCulture, $"{(kind == MetricKind.Gauge ? _gaugePrefix : _prefix)}{name}");
-        return new MetricSeries(this, kind, full, labels, _quantiles)
+        var series = new MetricSeries(this, kind, full, labels, _quantiles)
         {
             Enabled = _filter.Allows(full),
             Help = _help.GetValueOrDefault(name, ""),
+            IsLoadFigure = _loadSeries.ContainsKey(name),
         };
+        if (series.IsLoadFigure) _loadSeries[name].Push(series);
+        return series;
     }
 }

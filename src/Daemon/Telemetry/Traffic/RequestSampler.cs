@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net;
 
 namespace Consul.Fast.Daemon.Telemetry.Traffic;
 
@@ -16,19 +17,36 @@ internal sealed class RequestSampler
 
     public bool IsActive => _samples.Length > 0;
 
+    /// <summary>Returns the name of the other server that has an address, or null.</summary>
+    public Func<IPAddress, string?> FindServer { get; init; } = static _ => null;
+
+    public Func<IEnumerable<(IPAddress Caller, string Method)>> ListBlockingRpcs { get; init; } = static () => [];
+
+    /// <summary>Splits a client into its address, and the name of its server or an empty string.</summary>
+    public static (string Address, string Server) SplitClient(string client) =>
+        client.Split(' ', 2) is [var address, var server] ? (address, server) : (client, "");
+
+    /// <summary>Returns the client under which an RPC is counted. Another server's RPCs do not name the clients that caused them.</summary>
+    public string GetRpcClient(IPAddress caller)
+    {
+        if (caller.IsIPv4MappedToIPv6) caller = caller.MapToIPv4();
+        return FindServer(caller) is { } server ? $"{caller} {server}" : caller.ToString();
+    }
+
     /// <param name="client">The client's address.</param>
     /// <param name="secret">The token's secret ID, or empty for none.</param>
     /// <param name="what">The HTTP method and path, or the RPC name.</param>
     /// <param name="startTimestamp">When the request began.</param>
-    public void Record(string client, string secret, string what, long startTimestamp)
+    /// <param name="isBlocking">Whether the request may have waited for a change, so that its duration is no latency.</param>
+    public void Record(string client, string secret, string what, long startTimestamp, bool isBlocking)
     {
-        double milliseconds = Stopwatch.GetElapsedTime(startTimestamp).TotalMilliseconds;
+        double? milliseconds = isBlocking ? null : Stopwatch.GetElapsedTime(startTimestamp).TotalMilliseconds;
         foreach (RequestSample sample in _samples) sample.Add(client, secret, what, milliseconds);
     }
 
     /// <summary>Samples requests for the given time. Returns null if too many sampling windows are already open.</summary>
     /// <exception cref="OperationCanceledException">The caller cancelled the sampling.</exception>
-    public async Task<RequestSample?> SampleAsync(TimeSpan time, CancellationToken cancellation)
+    public async Task<RequestSample?> SampleAsync(TimeSpan duration, TimeProvider time, CancellationToken cancellation)
     {
         var sample = new RequestSample();
         lock (_gate)
@@ -39,7 +57,7 @@ internal sealed class RequestSampler
 
         try
         {
-            await Task.Delay(time, cancellation);
+            await Task.Delay(duration, time, cancellation);
             return sample;
         }
         finally
@@ -59,7 +77,8 @@ internal sealed class RequestSample
 
     public long Requests { get; private set; }
 
-    public void Add(string client, string token, string path, double milliseconds)
+    /// <param name="milliseconds">Null for a blocking query.</param>
+    public void Add(string client, string token, string path, double? milliseconds)
     {
         lock (_gate)
         {

@@ -13,7 +13,10 @@ internal sealed class TopCounter
 
     private readonly Dictionary<string, UsageCounter> _uses = new(StringComparer.Ordinal);
 
-    public void Add(string name, double milliseconds, long requests = 1)
+    /// <param name="milliseconds">Null for a blocking query.</param>
+    public void Add(string name, double? milliseconds) => Add(name, milliseconds ?? 0, requests: 1, blocking: milliseconds is null ? 1 : 0);
+
+    private void Add(string name, double milliseconds, long requests, long blocking)
     {
         if (name.Length > NameLengthMax) name = name[..NameLengthMax];
         if (!_uses.TryGetValue(name, out UsageCounter? use))
@@ -23,6 +26,7 @@ internal sealed class TopCounter
         }
 
         use.Requests += requests;
+        use.Blocking += blocking;
         use.Milliseconds += milliseconds;
     }
 
@@ -34,7 +38,7 @@ internal sealed class TopCounter
     public TopCounter Rename(Func<string, string> rename)
     {
         var renamed = new TopCounter();
-        foreach (UsageCounter use in _uses.Values) renamed.Add(rename(use.Name), use.Milliseconds, use.Requests);
+        foreach (UsageCounter use in _uses.Values) renamed.Add(rename(use.Name), use.Milliseconds, use.Requests, use.Blocking);
         return renamed;
     }
 
@@ -51,7 +55,10 @@ internal sealed class TopCounter
 
         public long Requests { get; set; }
 
-        /// <summary>The total duration of the entry's requests.</summary>
+        /// <summary>The blocking queries among the requests.</summary>
+        public long Blocking { get; set; }
+
+        /// <summary>The total duration of the other requests.</summary>
         public double Milliseconds { get; set; }
     }
 }

@@ -1,4 +1,4 @@
-// The findings of "consul-fast doctor" on certificates, backups, federation and peerings. The agent runs the checks.
+// The findings of "consul-fast doctor" on certificates, backups, federation, peerings and performance. The agent runs the checks.
 import { call } from './api.js';
 
 const refreshInterval = 30_000;
@@ -7,6 +7,7 @@ const areas = {
   backups: { title: 'Backups', headline: 'backups are failing' },
   federation: { title: 'Federation', headline: 'a federated datacenter is unavailable' },
   peering: { title: 'Peering', headline: 'a peering needs attention' },
+  performance: { title: 'Performance', headline: 'requests may be slow or rejected' },
 };
 
 /** `list` is [{state, title, headline, detail, command}], with causes first. `refresh` never waits, because a check can take seconds. */

@@ -20,6 +20,8 @@ internal sealed partial class LinuxHostInfo : IHostInfo
     private static readonly string[] s_hostIdFiles =
         ["/sys/class/dmi/id/product_uuid", "/etc/machine-id", BootId];
 
+    private readonly ThreadWaits _waits = new(Threads);
+
     public SystemInfo ReadSystem()
     {
         Dictionary<string, string> release = ReadRelease();
@@ -120,6 +122,13 @@ internal sealed partial class LinuxHostInfo : IHostInfo
         }
 
         return threads;
+    }
+
+    public CpuContention ReadCpuContention()
+    {
+        (TimeSpan waited, long waits) = _waits.Read();
+        CpuQuota quota = CpuQuota.Read("/proc/self/cgroup", "/sys/fs/cgroup");
+        return new CpuContention(waited, waits, quota.Throttled, quota.Cores);
     }
 
     public long CountThreads() => CountEntries(Threads);

@@ -98,6 +98,8 @@ internal sealed class PortableHostInfo : IHostInfo
         return threads;
     }
 
+    public CpuContention ReadCpuContention() => default;
+
     public long CountThreads()
     {
         using var process = Process.GetCurrentProcess();

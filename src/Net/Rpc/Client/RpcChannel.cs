@@ -47,6 +47,10 @@ internal sealed class RpcChannel
     /// <inheritdoc cref="RpcCall.IsReplyDue"/>
     internal bool IsReplyDue => _call.IsReplyDue;
 
+    /// <summary>The caller and method of the RPC that is blocking, if any. Another thread may read an outdated value.</summary>
+    internal (IPAddress Caller, string Method)? BlockingCall =>
+        _call is { IsBlocking: true, HasReply: false } && _method is { } method ? (_remote.Address, method.Name) : null;
+
     /// <summary>The result of <see cref="TakeRequest"/>.</summary>
     private enum Step
     {

@@ -54,6 +54,7 @@ public sealed class RpcCall
         get
         {
             IsReplyDue = false;
+            IsBlocking = true;
             return _stream.Broken is { CanBeCanceled: true } broken ? broken : Cancellation;
         }
     }
@@ -66,6 +67,9 @@ public sealed class RpcCall
 
     /// <summary>The size of the reply, which is not flushed yet; zero unless the RPC has succeeded.</summary>
     public long ReplyBytes => _hasSucceeded ? _output.UnflushedBytes : 0;
+
+    /// <summary>Whether the method has taken <see cref="Abandoned"/>, as a blocking query does.</summary>
+    public bool IsBlocking { get; private set; }
 
     internal bool HasReply { get; private set; }
 
@@ -143,7 +147,7 @@ public sealed class RpcCall
         Seq = seq;
         _encodedName = encodedName;
         Body = body;
-        HasReply = _hasSucceeded = false;
+        HasReply = IsBlocking = _hasSucceeded = false;
     }
 
     private void BeginReply()

@@ -64,6 +64,10 @@ public sealed partial class RpcServer : IAsyncDisposable
 
     internal CancellationToken Stopping { get; }
 
+    /// <summary>Returns the blocking queries that are waiting. Visits every stream.</summary>
+    public IReadOnlyList<(IPAddress Caller, string Method)> ListBlockingCalls() =>
+        [.. SnapshotChannels().Select(static channel => channel.BlockingCall).OfType<(IPAddress, string)>()];
+
     /// <summary>Serves one stream until it ends. Starts synchronously on the calling thread, but does not block.</summary>
     internal Task ServeAsync(IRpcStream stream, IPEndPoint remote) => ServeAsync(stream, remote, _replies.NewShare());
 

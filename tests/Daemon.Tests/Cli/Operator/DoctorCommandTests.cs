@@ -288,7 +288,7 @@ public sealed class DoctorCommandTests
         Assert.Equal(2, run.Exit);
         Assert.Contains("CRITICAL  quorum: s2 is unhealthy (gossip status: failed)\n", run.Out, StringComparison.Ordinal);
         Assert.Contains("CRITICAL  quorum: the cluster has 2 of the 3 servers", run.Out, StringComparison.Ordinal);
-        Assert.Contains("UNKNOWN   backups, certificates, clocks, disks, kv: not reported by servers running Consul", run.Out, StringComparison.Ordinal);
+        Assert.Contains("UNKNOWN   backups, certificates, clocks, disks, kv, performance: not reported by servers running Consul", run.Out, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -12,7 +12,7 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 /// <summary>
 /// <c>/v1/agent/top</c>: counts requests for a few seconds. The report contains no secrets, and only names that the caller may read.
 /// </summary>
-internal sealed class AgentTopEndpoint(RequestSampler sampler, AgentAuthorization authorization)
+internal sealed class AgentTopEndpoint(RequestSampler sampler, AgentAuthorization authorization, TimeProvider time)
 {
     private const int SecondsMax = 60;
     private const int RowsMax = 100;
@@ -34,7 +34,7 @@ internal sealed class AgentTopEndpoint(RequestSampler sampler, AgentAuthorizatio
             return;
         }
 
-        if (await sampler.SampleAsync(TimeSpan.FromSeconds(seconds), exchange.Aborted) is not { } sample)
+        if (await sampler.SampleAsync(TimeSpan.FromSeconds(seconds), time, exchange.Aborted) is not { } sample)
         {
             exchange.Text(StatusCodes.Status429TooManyRequests, "Too many clients are already sampling requests");
             return;
@@ -68,7 +68,21 @@ internal sealed class AgentTopEndpoint(RequestSampler sampler, AgentAuthorizatio
             });
         }
 
-        exchange.Json(new TopReport(seconds, sample.Requests, Rows(clients), tokens, Rows(paths), backlogs), RecordJson.Write);
+        var report = new TopReport(
+            seconds, sample.Requests, [.. clients.Select(CreateClientRow)], tokens, Rows(paths), backlogs, ListWatchers(exchange));
+        exchange.Json(report, RecordJson.Write);
+    }
+
+    private TopWatchers[] ListWatchers(HttpExchange exchange)
+    {
+        IEnumerable<TopWatchers> overHttp =
+            from each in exchange.Watches.List()
+            select new TopWatchers(each.Client?.ToString() ?? "@", $"GET {each.Route?.Pattern}", each.Count);
+        IEnumerable<TopWatchers> overRpc =
+            from each in sampler.ListBlockingRpcs().CountBy(static call => call)
+            let client = RequestSampler.SplitClient(sampler.GetRpcClient(each.Key.Caller))
+            select new TopWatchers(client.Address, each.Key.Method, each.Value) { Server = client.Server };
+        return [.. overHttp.Concat(overRpc).OrderByDescending(static each => each.Waiting).Take(RowsMax)];
     }
 
     /// <summary>Returns a token's accessor ID or a placeholder, and its description if the viewer may read that.</summary>
@@ -82,5 +96,12 @@ internal sealed class AgentTopEndpoint(RequestSampler sampler, AgentAuthorizatio
 
     private static TopRow[] Rows(IReadOnlyList<TopCounter.UsageCounter> uses) => [.. uses.Select(static use => Row(use.Name, use))];
 
-    private static TopRow Row(string name, TopCounter.UsageCounter use) => new(name, use.Requests, Math.Round(use.Milliseconds, 3));
+    private static TopRow Row(string name, TopCounter.UsageCounter use) =>
+        new(name, use.Requests, Math.Round(use.Milliseconds, 3)) { Blocking = use.Blocking };
+
+    private static TopRow CreateClientRow(TopCounter.UsageCounter use)
+    {
+        (string address, string server) = RequestSampler.SplitClient(use.Name);
+        return Row(address, use) with { Server = server };
+    }
 }

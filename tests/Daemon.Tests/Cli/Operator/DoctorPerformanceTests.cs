@@ -1,0 +1,35 @@
+namespace Consul.Fast.Daemon.Tests.Cli;
+
+public sealed class DoctorPerformanceTests
+{
+    private const string SlowDisk = """{"SyncMilliseconds":2000,"CommitMilliseconds":2100}""";
+
+    [Theory]
+    [InlineData("", 2, "WARNING   disks: writes take 2.1 s, because syncs take 2.0 s on all servers. Move the data directory")]
+    [InlineData("performance", 2, "WARNING   performance: writes take 2.1 s, because syncs take 2.0 s on all servers.")]
+    [InlineData("cluster", 0, "OK        membership, quorum\n")]
+    public async Task Slow_disks_are_reported_but_do_not_hold_up_an_upgrade(string only, int exit, string expected)
+    {
+        using StubAgent agent = DoctorStubs.CreateAgent(Voter("s1", SlowDisk), Voter("s2", SlowDisk), Voter("s3", SlowDisk));
+        CliRun run = await agent.Run("doctor", $"-only={only}");
+        Assert.StartsWith(expected, run.Out, StringComparison.Ordinal);
+        Assert.Equal(exit, run.Exit);
+    }
+
+    [Fact]
+    public async Task Figures_are_shown_and_servers_without_any_cause_no_finding()
+    {
+        const string Leader = """
+            {"CommitMilliseconds":3,"SyncMilliseconds":1.25,"CPUCores":1,"CPULimitCores":4,"CPUDelayMilliseconds":0.1,"GCPauseShare":0.01,
+             "HeapBytes":10485760,"HeapLimitBytes":104857600,"Followers":[{"ID":"s2","RoundTripMilliseconds":0.4,"LagMilliseconds":12}]}
+            """;
+        using StubAgent agent = DoctorStubs.CreateAgent(Voter("s1", Leader), DoctorStubs.Voter("s2"), Voter("s3", "{}"));
+        const string Expected = "NOTE      performance: s1: commit 3.0 ms, sync 1.3 ms, CPU 25% of 4 cores, wait for a core 0.1 ms, "
+            + "GC pauses 1%, heap 10 MiB of 100 MiB, round trip to s2 0.4 ms with lag 12 ms\n"
+            + "NOTE      performance: s2: reports no figures\nNOTE      performance: s3: has too few measurements yet\n";
+        Assert.Equal(new CliRun(0, Expected, ""), await agent.Run("doctor", "-only=performance"));
+    }
+
+    private static string Voter(string name, string load) =>
+        DoctorStubs.Voter(name).Replace("\"Version\"", $"\"Load\":{load},\"Version\"", StringComparison.Ordinal);
+}
