@@ -20,6 +20,9 @@ public sealed class PushPullCostTests
     /// <summary>The first exchanges fill the node's lists and the buffer pool.</summary>
     private const int WarmUpExchanges = 3;
 
+    /// <summary>The counter covers the whole process, so other work can inflate a measurement, but never lower it.</summary>
+    private const int MeasurementsMax = 5;
+
     [Fact]
     public Task Periodic_push_pull_allocates_at_most_two_megabytes() => OwnProcess.RunAsync(static async () =>
     {
@@ -38,11 +41,8 @@ public sealed class PushPullCostTests
         await Until.True(() => node.Members.Count == Members + 1, "all members");
 
         for (int i = 0; i < WarmUpExchanges; i++) await ExchangeAsync(node, request, reply);
-        await Until.True(static () => StreamMessageReader.Buffers.RetainedBytes > 0, "the buffers are returned");
-        await Until.True(static () => StreamMessageReader.Buffers.RetainedBytes == 0, "the buffers are released, as between real exchanges");
-        long before = GC.GetTotalAllocatedBytes(precise: true);
-        await ExchangeAsync(node, request, reply);
-        long allocated = GC.GetTotalAllocatedBytes(precise: true) - before;
+        long allocated = long.MaxValue;
+        for (int i = 0; i < MeasurementsMax && allocated > BytesMax; i++) allocated = await MeasureAsync(node, request, reply);
 
         using StreamMessageReader reader = new(wire, cipher, isReply: true);
         Assert.Equal(StreamStatus.Complete, reader.Append(reply.ToArray()));
@@ -50,6 +50,15 @@ public sealed class PushPullCostTests
         Assert.Equal(Members + 1, replied.Nodes.Length);
         Assert.True(allocated <= BytesMax, $"{allocated} bytes");
     });
+
+    private static async Task<long> MeasureAsync(GossipNode node, ReadOnlyMemory<byte> request, MemoryStream reply)
+    {
+        await Until.True(static () => StreamMessageReader.Buffers.RetainedBytes > 0, "the buffers are returned");
+        await Until.True(static () => StreamMessageReader.Buffers.RetainedBytes == 0, "the buffers are released, as in real use");
+        long before = GC.GetTotalAllocatedBytes(precise: true);
+        await ExchangeAsync(node, request, reply);
+        return GC.GetTotalAllocatedBytes(precise: true) - before;
+    }
 
     private static async Task ExchangeAsync(GossipNode node, ReadOnlyMemory<byte> request, MemoryStream reply)
     {
