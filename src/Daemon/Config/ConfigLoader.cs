@@ -158,7 +158,19 @@ internal static class ConfigLoader
         .. layers.SelectMany(static layer => layer.Assignments).Select(static each => each.NearMiss).OfType<NearMiss>().Distinct(),
         .. ShortVariables.Find(environment.Variables, merged, devMode),
         .. SecretReferences.Remove(merged, () => SettingOrigins.Trace(merged, layers, environment)),
+        .. FindForgottenAclSwitch(merged),
     ];
+
+    /// <summary>The legacy <c>acl_datacenter</c> enables ACLs too. With auto-config, the servers supply the switch later.</summary>
+    private static IEnumerable<NearMiss> FindForgottenAclSwitch(ConfigObject merged)
+    {
+        if ((Get("acl.enabled") ?? Get("acl_datacenter")) is not null || Get("auto_config.enabled") is true) yield break;
+        string? setting = (Get("acl.default_policy") ?? Get("acl_default_policy")) is "deny" ? "acl.default_policy"
+            : (Get("acl.tokens.master") ?? Get("acl_master_token")) is string { Length: > 0 } ? "the initial management token" : null;
+        if (setting is not null) yield return new($"{setting} without acl.enabled", "ACLs are off; set acl.enabled to true, or to false");
+
+        object? Get(string key) => merged.At(SchemaNode.Root.PathTo(key));
+    }
 
     private static IEnumerable<string> FindOtherSecretVariables(List<ConfigLayer> layers, ConfigEnvironment environment)
     {

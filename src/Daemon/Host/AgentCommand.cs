@@ -184,7 +184,9 @@ internal sealed class AgentCommand : ICommand
 
     private string? FindUsageError()
     {
-        if (_flagSet.Arguments.Length > 0) return $"Unexpected extra arguments: [{string.Join(' ', _flagSet.Arguments)}]";
+        // A setting that lacks its -set, or a later flag, may be a secret.
+        string[] extra = [.. _flagSet.Arguments.Select(static each => each.Split('=', 2) is [var name, _] ? $"{name}=<hidden>" : each)];
+        if (extra.Length > 0) return $"Unexpected extra arguments: [{string.Join(' ', extra)}]";
         if (_strict.Value && !_validate.Value) return "-strict requires -validate";
         if (_printConfig.Value && _validate.Value) return "-print-config and -validate are mutually exclusive";
         if (_format.IsSet && !_printConfig.Value) return "-format requires -print-config";

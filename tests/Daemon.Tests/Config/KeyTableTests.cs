@@ -197,7 +197,8 @@ public sealed class KeyTableTests
             waiting = ["enable_acl_replication"];
         }
 
-        Assert.Equal(Dump(expected with { WithoutEffect = [] }), Dump(reloaded with { WithoutEffect = [], WaitForRestart = [] }));
+        expected = expected with { WithoutEffect = [], IgnoredSources = next.Config.IgnoredSources };
+        Assert.Equal(Dump(expected), Dump(reloaded with { WithoutEffect = [], WaitForRestart = [] }));
         if (Dump(startup.Config) != Dump(next.Config)) Assert.Equal(waiting, reloaded.WaitForRestart);
     }
 

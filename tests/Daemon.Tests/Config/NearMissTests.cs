@@ -26,6 +26,26 @@ public sealed class NearMissTests
         Assert.DoesNotContain("s3cret", message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("-set=acl.tokens.agent=s3cret acl.enabled=true", "acl.enabled")]
+    [InlineData("-set=server=true  encrypt=s3cret", "encrypt")]
+    [InlineData("CONSUL_FAST_RETRY_JOIN=a CONSUL_FAST_ENCRYPT=s3cret", "CONSUL_FAST_ENCRYPT, which")]
+    [InlineData("CONSUL_FAST_ACL_ENABLED=true CONSUL_FAST_ENCRYPT=s3cret", "CONSUL_FAST_ENCRYPT, which")]
+    public void Security_setting_after_a_space_is_rejected(string input, string lost)
+    {
+        string message = Assert.Throws<ConfigException>(() => Load(input)).Message;
+        Assert.Contains($"{lost} would not be set", message, StringComparison.Ordinal);
+        Assert.DoesNotContain("s3cret", message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("acl.default_policy", "CONSUL_FAST_ACL_DEFAULT_POLICY=deny")]
+    [InlineData("the initial management token", Management + "=s3cret")]
+    [InlineData(null, "CONSUL_FAST_ACL_DEFAULT_POLICY=deny", "-set=acl.enabled=false")]
+    [InlineData(null, "CONSUL_FAST_ACL_DEFAULT_POLICY=allow", "-set=acl.tokens.agent=a")]
+    public void Acl_setting_without_the_switch_is_reported(string? setting, params string[] inputs) =>
+        Assert.Equal(setting is null ? [] : [$"{setting} without acl.enabled"], Load(inputs).Config.IgnoredSources);
+
     [Fact]
     public void Other_setting_after_a_comma_is_reported_and_stays_in_the_value()
     {
@@ -39,6 +59,7 @@ public sealed class NearMissTests
     [InlineData("env=prod,version=2,tls=true,encrypt=true,service=web")]
     [InlineData("\"1,acl.enabled=true\"")]
     [InlineData("room #7")]
+    [InlineData("provider=softlayer datacenter=dal06 tls=true")]
     public void Value_with_commas_or_a_number_sign_is_unchanged(string value)
     {
         LoadedConfig loaded = Load($"-set=node_meta.a={value}", """-set=service={"name":"a","tags":["a,acl.enabled=true"]}""");
@@ -70,8 +91,8 @@ public sealed class NearMissTests
     [InlineData("CONSUL_ACL_ENABLED=false", "CONSUL_TLS=0", "CONSUL_ENCRYPT=", "CONSUL_DATACENTER=dc1")]
     [InlineData("CONSUL_RETRY_JOIN=a b", "-retry-join=a", "-retry-join=b")]
     [InlineData("CONSUL_DOMAIN=a", "-retry-join=a")]
-    [InlineData("CONSUL_ACL_MASTER_TOKEN_FILE=/a", "-set=acl.tokens.initial_management=b")]
-    [InlineData("CONSUL_ACL_TOKENS_INITIAL_MANAGEMENT_FILE=/a", "-set=acl_master_token=b")]
+    [InlineData("CONSUL_ACL_MASTER_TOKEN_FILE=/a", "-set=acl.tokens.initial_management=b", "-set=acl.enabled=true")]
+    [InlineData("CONSUL_ACL_TOKENS_INITIAL_MANAGEMENT_FILE=/a", "-set=acl_master_token=b", "-set=acl.enabled=true")]
     [InlineData("CONSUL_VERIFY_INCOMING=true", "-set=tls.defaults.verify_incoming=true")]
     [InlineData("CONSUL_HTTP_ADDR=a", "CONSUL_HTTP_TOKEN=a", "CONSUL_HTTP_TOKEN_FILE=a", "CONSUL_CACERT=a", "CONSUL_CLIENT_KEY=a")]
     [InlineData("CONSUL_TLS_SERVER_NAME=a", "CONSUL_GRPC_ADDR=a", "CONSUL_PARTITION=a", "CONSUL_NAMESPACE=a", "CONSUL_VERSION=1")]
@@ -85,6 +106,7 @@ public sealed class NearMissTests
     [InlineData("path", "/not-mounted/s3cret")]
     [InlineData("path", "/tmp/S3cret")]
     [InlineData("path", "./s3cret")]
+    [InlineData("path", "secrets/management-s3cret")]
     [InlineData("placeholder", "${TOKEN:-s3cret}")]
     [InlineData("placeholder", "$S3CRET")]
     [InlineData("placeholder", "$(cat s3cret)")]
@@ -117,14 +139,14 @@ public sealed class NearMissTests
     [InlineData("a/b")]
     public void Secret_that_only_resembles_a_reference_is_used(string secret)
     {
-        LoadedConfig loaded = Load($"{Management}={secret}");
+        LoadedConfig loaded = Load($"{Management}={secret}", "-set=acl.enabled=true");
         Assert.Equal(secret, loaded.Config.Acl.Tokens.Master);
         Assert.Empty(loaded.Warnings);
     }
 
     [Fact]
     public void Overridden_reference_is_not_reported() =>
-        Assert.Empty(Load($"{Management}=$A", "-set=acl.tokens.master=b", "-set=acl_master_token=$C").Warnings);
+        Assert.Empty(Load($"{Management}=$A", "-set=acl.tokens.master=b", "-set=acl_master_token=$C", "-set=acl.enabled=true").Warnings);
 
     [Theory]
     [InlineData("a b # the servers, it's two", "a", "b")]

@@ -21,6 +21,7 @@ public sealed class AgentCommandTests
     }
 
     [Theory]
+    [InlineData(new[] { "encrypt=s3cret==" }, "==> Unexpected extra arguments: [encrypt=<hidden>]\n")]
     [InlineData(new[] { "x", "-dev" }, "==> Unexpected extra arguments: [x -dev]\n")]
     [InlineData(new[] { "-bind=127.0.0.1" }, "==> data_dir cannot be empty\n")]
     [InlineData(new[] { "-dev", "-log-level=zz" }, "==> Invalid log level: zz. Valid log levels are: [TRACE DEBUG INFO WARN ERR ERROR]\n")]

@@ -61,8 +61,12 @@ internal static partial class SecretReferences
         ["." or ".." or "~", _, ..] => true,
         ["", { Length: > 1 } top, _, ..] when Directory.Exists("/" + top) => true,
         ["", _, ..] when !text.Any(char.IsAsciiLetterUpper) => true,
+        [_, _, ..] when RelativeSecretPath().IsMatch(text) => true,
         _ => Path.GetFileName(text) != text && File.Exists(text),
     };
+
+    [GeneratedRegex("^[a-z0-9_./-]*(secret|token)[a-z0-9_./-]*$")]
+    private static partial Regex RelativeSecretPath();
 
     /// <summary>The forms of shells, Kubernetes, templates and Windows, alone or as the start of a path.</summary>
     [GeneratedRegex(@"^(\$\{.+\}|\$\(.+\)|\$[A-Z_][A-Z0-9_]*|\{\{.+\}\}|%[A-Z_][A-Z0-9_]*%)(/.*)?$")]

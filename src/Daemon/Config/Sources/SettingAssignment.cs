@@ -22,6 +22,7 @@ internal sealed record SettingAssignment(string Origin, SettingPath Path, Config
 
         try
         {
+            if (!isFromFile) JoinedSettings.CheckVariables(text);
             object? value = SettingText.Parse(text, path, isFromFile);
             for (int i = path.Segments.Length - 1; i >= 0; i--) value = new ConfigObject { [path.Segments[i]] = value };
             return new(origin, path, SourceDecoder.DecodeKeys((ConfigObject)value!, origin));
@@ -46,7 +47,7 @@ internal sealed record SettingAssignment(string Origin, SettingPath Path, Config
             var path = SettingPath.Parse(key);
             if (SettingText.Unwrap(text) is not { Length: > 0 } value) return null;
             bool isQuoted = value[0] != text[0];
-            NearMiss? further = isQuoted ? null : CommaSeparatedSettings.Check(origin, path, value);
+            NearMiss? further = isQuoted ? null : JoinedSettings.Check(origin, path, value);
             SettingAssignment assignment = Parse(origin, path, value);
             return further is null ? assignment : assignment with { NearMiss = further };
         }
