@@ -90,8 +90,8 @@ internal sealed class SystemdInstallCommand : FlagCommand
         if (arguments.Length > 0) return $"Too many arguments (expected 0, got {arguments.Length})";
         if (CurrentPlatform.SystemName != "linux") return "systemd services exist only on Linux";
         // The unit and the scripts contain the prefix without quotes.
-        if (!prefix.StartsWith('/') || ShellText.Quote(prefix) != prefix)
-            return "-prefix must be an absolute path below /, without spaces or special characters";
+        if (!prefix.StartsWith('/') || ShellText.Quote(prefix) != prefix || prefix.Split('/').Contains(".."))
+            return "-prefix must be an absolute path below /, without spaces or special characters, and without \"..\"";
         // An unset shell variable must not turn a trial into an installation.
         if (_root.IsSet) return _root.Value.Length == 0 ? "-root must name a directory" : null;
         return Environment.IsPrivilegedProcess ? null : "Installing the service needs root: use sudo, or only write its files with -root";

@@ -83,6 +83,7 @@ public sealed partial class SystemdInstallTests : IDisposable
     [Theory]
     [InlineData("-prefix=opt")]
     [InlineData("-prefix=/")]
+    [InlineData("-prefix=/../x")]
     [InlineData("-prefix=/opt/a b")]
     [InlineData("-prefix=/opt/%n")]
     public async Task Prefix_that_a_unit_cannot_contain_is_rejected(string flag) =>
