@@ -22,7 +22,8 @@ internal static class KvStoreDiagnosis
         bool isEnforced = servers.Any(each => each.Leader == each.Address && each.KvStoreLimitBytes == server.KvStoreLimitBytes);
         string effect = isEnforced ? "Writes that would exceed it are rejected"
             : "The leader does not enforce that limit, so the server can run out of memory";
-        string message = $"{usage}. {effect}. Delete keys or history, add memory, or raise {LimitConfig.KvMaxStoreSizeKey}";
+        string message = $"{usage}. {effect}. Delete keys or history, add memory, or raise {LimitConfig.KvMaxStoreSizeKey}. "
+            + KvLimits.TombstoneHint;
         if (percent >= CriticalPercent) diagnosis.AddCritical(Areas.Kv, message);
         else if (percent >= WarningPercent) diagnosis.AddWarning(Areas.Kv, message);
         else diagnosis.AddDetail(Areas.Kv, usage);

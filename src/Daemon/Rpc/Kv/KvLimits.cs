@@ -12,6 +12,8 @@ internal static class KvLimits
     /// <summary>The flags with which Consul's clients mark the keys of a semaphore.</summary>
     public const ulong SemaphoreFlags = 0xe0f69a2baa414de0;
 
+    public const string TombstoneHint = "Each deletion leaves a tombstone, which counts for 15 minutes";
+
     private const string StoreFull = "KV store is full";
 
     public static readonly string KeyTooLong = $"Key is too long: the limit is {MaxKeyLength} bytes";
@@ -19,7 +21,7 @@ internal static class KvLimits
     public static bool IsKeyTooLong(string error) => error.EndsWith(KeyTooLong, StringComparison.Ordinal);
 
     public static string DescribeFullStore(long limit) => $"{StoreFull}: the write would grow it beyond {FormatSize(limit)}; "
-        + $"delete keys or history, give the servers more memory, or raise {LimitConfig.KvMaxStoreSizeKey}";
+        + $"delete keys or history, give the servers more memory, or raise {LimitConfig.KvMaxStoreSizeKey}. {TombstoneHint}";
 
     public static string DescribeLargeDeletion(long limit) => $"{StoreFull}: the history would need more than {FormatSize(limit)} "
         + "to retain this delete; delete the history rule first, or delete smaller prefixes";
