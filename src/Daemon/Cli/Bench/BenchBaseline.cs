@@ -117,8 +117,12 @@ internal static class BenchBaseline
             yield return [row[0], row[1] + Mark(ours), row[2] + Mark(theirs), row[3]];
         }
 
-        yield return CreateRow("held", current.Ramp?.Held, baseline.Ramp?.Held, FormatCount);
+        string[] held = CreateRow("held", current.Ramp?.Held, baseline.Ramp?.Held, FormatCount);
+        string[] bounds = [MarkBound(current), MarkBound(baseline)];
+        yield return [held[0], held[1] + bounds[0], held[2] + bounds[1], bounds is ["", ""] ? held[3] : ""];
 
+        static string MarkBound(BenchReport report) =>
+            report.Ramp?.Steps.All(static step => step.Problem.Length == 0 || step.Interrupted) == true ? " or more" : "";
         static string Mark(BenchReport? step) => step is { Problem.Length: > 0 } ? " (failed)" : "";
     }
 

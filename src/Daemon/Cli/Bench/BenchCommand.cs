@@ -88,6 +88,9 @@ internal sealed class BenchCommand : ClientCommand
         SourceAddresses.CheckLocal(_flags.Sources);
         if (_flags.Sources.Length > 0 && _flags.Work != "clients" && target.Address.SocketPath is not null)
             return context.Fail("Error: -source-addr needs a TCP address for -http-addr");
+        if (Directory.Exists(_flags.Chart)) return context.Fail("Error: -chart must name a file, not a directory");
+        if (_flags is { Chart.Length: > 0, Baseline.Length: > 0 } && Path.GetFullPath(_flags.Chart) == Path.GetFullPath(_flags.Baseline))
+            return context.Fail("Error: -chart would overwrite the file of -baseline");
         if (Path.GetDirectoryName(_flags.Chart) is { Length: > 0 } folder && !Directory.Exists(folder))
             target.Warn($"the directory {folder} does not exist; create it before the run ends, or the chart is lost");
         var data = new BenchData(target);

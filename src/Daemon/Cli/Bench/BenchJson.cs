@@ -28,6 +28,7 @@ internal static class BenchJson
             StartSeconds = Math.Round(step.Start.TotalSeconds, 1),
             Elections = (int?)step.Elections,
             Problem = step.Problem ?? "",
+            Interrupted = step.IsInterrupted,
             Cause = step.Cause,
             Changes = step.Changes is { } changes ? new(changes.Count, CreateTimes(changes), Divide(step.WakingCpu)) : null,
             Clients = step.Clients is { } group ? new(group.Added, Math.Round(group.ConnectTime.TotalSeconds, 3), group.Lost) : null,

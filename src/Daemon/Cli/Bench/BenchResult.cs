@@ -20,6 +20,8 @@ internal sealed record BenchResult(int Connections, long Rate, BenchTally Tally,
     /// <summary>Why the step did not hold, or null.</summary>
     public string? Problem { get; init; }
 
+    public bool IsInterrupted { get; init; }
+
     /// <summary>If the generator had too few connections for the rate, a clause that says so and names the remedy.</summary>
     public string? ConnectionLimit { get; init; }
 

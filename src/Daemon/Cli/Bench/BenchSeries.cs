@@ -71,7 +71,7 @@ internal sealed class BenchSeries
 
     private static string DescribeCause(BenchCause cause) => TerminalText.Escape(cause switch
     {
-        { Bottlenecks: [var first, ..] } => $"Cause: {first.Cause}. {first.Remedy}",
+        { Bottlenecks: [var first, ..] } => $"Likely cause: {first.Cause}. {first.Remedy}",
         { Error.Length: > 0 } => $"The cause is unknown: {cause.Error}",
         _ => "The servers report no bottleneck",
     });
@@ -123,10 +123,10 @@ internal sealed class BenchSeries
         _tally = new BenchTally(_timeline);
         TimeSpan start = _timeline.Now;
         BenchResult step = await (_flags.NeedsAgent ? _elections.ObserveAsync(MeasureAsync) : MeasureAsync());
-        string? problem = _flags.IsRamp && _target.Interrupted.IsCancellationRequested ? Interrupted
-            : FindProblem(step, _flags.MaxP99, allowsElections: !_flags.IsRamp);
-        BenchCause? cause = problem is null && _flags.IsRamp ? null : await _target.FindCauseAsync();
-        _steps.Add(step with { Problem = problem, Start = start, Cause = cause });
+        bool isInterrupted = _target.Interrupted.IsCancellationRequested;
+        string? problem = _flags.IsRamp && isInterrupted ? Interrupted : FindProblem(step, _flags.MaxP99, allowsElections: !_flags.IsRamp);
+        BenchCause? cause = problem is null && _flags.IsRamp ? null : await _target.FindCauseAsync(_tally.Failures.Count > 0);
+        _steps.Add(step with { Problem = problem, Start = start, Cause = cause, IsInterrupted = isInterrupted });
 
         Task<BenchResult> MeasureAsync() => _workload.MeasureAsync(_load, _tally);
     }

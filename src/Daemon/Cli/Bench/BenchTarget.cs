@@ -53,7 +53,8 @@ internal sealed class BenchTarget(ConsulClient client, BenchFlags flags, bool is
     }
 
     /// <summary>Queries the servers for what limits them. Returns null if the run was interrupted, or if the target is no agent.</summary>
-    public async Task<BenchCause?> FindCauseAsync()
+    /// <param name="hasFailures">Without failures, a limit has rejected only the requests of others.</param>
+    public async Task<BenchCause?> FindCauseAsync(bool hasFailures)
     {
         if (Interrupted.IsCancellationRequested) return null;
         if (!flags.NeedsAgent && await FindAgentAsync() is not { Product.Length: > 0 }) return null;
@@ -63,8 +64,9 @@ internal sealed class BenchTarget(ConsulClient client, BenchFlags flags, bool is
         {
             (IReadOnlyList<Bottleneck> found, string? error) =
                 await LoadSurvey.FindBottlenecksAsync(client, LoadPeriod.Recent, timeout.Token);
+            IEnumerable<Bottleneck> relevant = found.Where(each => hasFailures || each.Kind != BottleneckKind.Limit);
             return new BenchCause(
-                [.. found.Select(static each => new BenchBottleneck($"{each.Kind}", each.Cause, each.Remedy))], error ?? "");
+                [.. relevant.Select(static each => new BenchBottleneck($"{each.Kind}", each.Cause, each.Remedy))], error ?? "");
         }
         catch (OperationCanceledException)
         {

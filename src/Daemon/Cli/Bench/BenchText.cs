@@ -57,6 +57,7 @@ internal static class BenchText
             yield return $"cause     {TerminalText.Escape($"{found.Cause}. {found.Remedy}.")}";
         if (run is { Problem: not null, Cause.Error: { Length: > 0 } error })
             yield return $"cause     unknown: {TerminalText.Escape(error)}";
+        if (run.IsInterrupted) yield return "warning   the run was interrupted";
         if (tally.Successes == 0) yield break;
         if (usage.Servers is { } servers)
         {

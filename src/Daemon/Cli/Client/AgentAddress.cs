@@ -26,7 +26,7 @@ internal sealed record AgentAddress(string Scheme, string Authority, string? Soc
     /// </summary>
     public string Prefix { get; private init; } = "";
 
-    /// <summary>Parses the address. Returns false and an error message if the scheme is unknown.</summary>
+    /// <summary>Parses the address. Returns false and an error message if the scheme is unknown, or if it contains a password.</summary>
     public static bool TryRead(ClientSettings settings, out AgentAddress address, out string error)
     {
         string[] parts = settings.Address.Split("://", 2);
@@ -39,6 +39,9 @@ internal sealed record AgentAddress(string Scheme, string Authority, string? Soc
             : new AgentAddress(used, parts[^1].TrimEnd('/'), null);
         if (parts.Length == 2 && address.Authority.IndexOf('/', StringComparison.Ordinal) is > 0 and int slash)
             address = address with { Authority = address.Authority[..slash], Prefix = QueryText.EscapePath(address.Authority[slash..]) };
+        // The error of a dial would repeat the password.
+        if (address.Authority.Split('@') is [var user, _, ..] && user.Contains(':', StringComparison.Ordinal))
+            error = "The agent's address must not contain a password; use CONSUL_HTTP_AUTH";
         return error.Length == 0;
     }
 

@@ -42,6 +42,10 @@ internal sealed record BenchReport(
     [Field(OmitEmpty = true)]
     public string Problem { get; init; } = "";
 
+    /// <summary>Whether a signal ended the run or step early.</summary>
+    [Field(OmitEmpty = true)]
+    public bool Interrupted { get; init; }
+
     /// <summary>Absent in the steps of a ramp that held.</summary>
     [Field(OmitEmpty = true)]
     public BenchCause? Cause { get; init; }

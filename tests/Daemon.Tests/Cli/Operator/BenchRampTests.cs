@@ -65,7 +65,7 @@ public sealed class BenchRampTests : IDisposable
 
         BenchOutcome outcome = await RampAsync(2, 1, static step => step);
 
-        Assert.Contains("busy). Cause: writes take 2.1 s, because syncs take 2.0 s", outcome.Summary, StringComparison.Ordinal);
+        Assert.Contains("busy). Likely cause: writes take 2.1 s, because syncs take 2.0 s", outcome.Summary, StringComparison.Ordinal);
         Assert.Contains("\ncause     writes take 2.1 s, ", BenchText.Format(outcome with { Summary = null }), StringComparison.Ordinal);
         Assert.Equal("Disk", BenchJson.CreateReport(outcome).Ramp!.Steps[0].Cause!.Bottlenecks[0].Kind);
     }

@@ -95,8 +95,10 @@ public sealed class BenchReportTests : IDisposable
 
     [Theory]
     [InlineData("run", "-work=get", @"\nproduct +unknown product +not recorded\n(.*\n)+p99 +\S+ ms +10.49 ms +\S+%\n")]
-    [InlineData("run", "-work=get -ramp -ramp-max=20 -max-p99=2m", @"\np99 at 20 +\S+ ms +-\np99 at 200 +- +10.49 ms\nheld +20 +-\n")]
-    [InlineData("ramp", "-ramp -ramp-max=20 -max-p99=2m", @"\np99 at 20 +\S+ ms +\S+ ms +\S+%\np99 at 40 +- .*\nheld +20 +40 +-50%\n")]
+    [InlineData("run", "-work=get -ramp -ramp-max=20 -max-p99=2m",
+        @"\np99 at 20 +\S+ ms +-\np99 at 200 +- +10.49 ms\nheld +20 or more +-\n")]
+    [InlineData("ramp", "-ramp -ramp-max=20 -max-p99=2m",
+        @"\np99 at 20 +\S+ ms +\S+ ms +\S+%\np99 at 40 +- .*\nheld +20 or more +40 or more\n")]
     [InlineData("ramp", "-work=get", @"\nper second +\d+ +20 ")]
     public async Task Report_of_release_0_3_0_is_a_baseline(string name, string flags, string pattern)
     {
@@ -106,6 +108,18 @@ public sealed class BenchReportTests : IDisposable
 
         Assert.Matches(pattern, run.Out);
         Assert.Contains("product and date not recorded", XDocument.Load(Chart).Root!.Value, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("-baseline=a.json -chart=./a.json", "-chart would overwrite the file of -baseline")]
+    [InlineData("-chart=.", "-chart must name a file")]
+    [InlineData("-http-addr=http://ann:s3cret@127.0.0.1:8500", "must not contain a password")]
+    public async Task Harmful_flags_are_rejected_before_the_run(string flags, string error)
+    {
+        CliRun run = await _agent.Run([.. s_short, .. flags.Split(' ')]);
+        Assert.Equal((1, ""), (run.Exit, run.Out));
+        Assert.Contains(error, run.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("s3cret", run.Error, StringComparison.Ordinal);
     }
 
     [Theory]
