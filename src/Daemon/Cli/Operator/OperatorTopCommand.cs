@@ -66,8 +66,11 @@ internal sealed class OperatorTopCommand : OperatorCommand
         var text = new StringBuilder($"{root.Number("Requests")} requests in {seconds.ToString(CultureInfo.InvariantCulture)} seconds");
         foreach ((string name, string title) in ((string, string)[])[("Clients", "Client"), ("Tokens", "Token"), ("Paths", "Request")])
         {
-            string[][] rows = [.. root.Items(name).Take(limit).Select(row => DescribeRow(row, seconds, isTerminal))];
-            AppendWithNotes(text, [title, "Per Second", "Mean Time"], rows);
+            JsonElement[] shown = [.. root.Items(name).Take(limit)];
+            List<string[]> rows = [.. shown.Select(row => DescribeRow(row, seconds, isTerminal))];
+            double others = root.Number("Requests") - shown.Sum(static row => (double)row.Number("Requests"));
+            if (name == "Paths" && others > 0) rows.Add(["(others)", FormatRate(others, seconds), "-", ""]);
+            AppendWithNotes(text, [title, "Per Second", "Mean Time"], [.. rows]);
         }
 
         AppendWithNotes(text, ["Waiting Client", "Request", "Waiting"], [.. root.Items("Watchers").Take(limit).Select(DescribeWatchers)]);
@@ -92,11 +95,13 @@ internal sealed class OperatorTopCommand : OperatorCommand
         return
         [
             TokenLabel.Format(row, "Name", isTerminal),
-            (requests / seconds).ToString("0.0", CultureInfo.InvariantCulture),
+            FormatRate(requests, seconds),
             timed > 0 ? (row.Field("Milliseconds").Real() / timed).ToString("0.00' ms'", CultureInfo.InvariantCulture) : "-",
             string.Join(", ", notes.Where(static note => note.Length > 0)),
         ];
     }
+
+    private static string FormatRate(double requests, double seconds) => (requests / seconds).ToString("0.0", CultureInfo.InvariantCulture);
 
     private static string[] DescribeWatchers(JsonElement row) =>
         [row.Text("Client"), row.Text("Request"), row.Number("Waiting").ToString(CultureInfo.InvariantCulture), DescribeServer(row)];

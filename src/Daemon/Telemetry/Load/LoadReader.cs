@@ -64,10 +64,15 @@ internal sealed class LoadReader
     {
         var peer = new MetricLabel("peer_id", id);
         List<Aggregate> heartbeats = ReadIntervals(LoadMetrics.Heartbeat, peer);
-        double fastest = _period == LoadPeriod.Minute ? GetTypical(heartbeats, static each => each.Min)
-            : heartbeats.Select(static each => each.Min).DefaultIfEmpty().Min();
-        return new FollowerLoad(id, GetMean(heartbeats), Math.Round(fastest, 3), GetMean(ReadIntervals(LoadMetrics.Append, peer)));
+        (double mean, double fastest) = _period == LoadPeriod.Minute
+            ? (GetMean(heartbeats), GetTypical(heartbeats, static each => each.Min))
+            : (GetMeanWithoutLongest(heartbeats), heartbeats.Select(static each => each.Min).DefaultIfEmpty().Min());
+        return new FollowerLoad(id, Math.Round(mean, 3), Math.Round(fastest, 3), GetMean(ReadIntervals(LoadMetrics.Append, peer)));
     }
+
+    /// <summary>One pause of a server delays one heartbeat, which must not look like packet loss.</summary>
+    private static double GetMeanWithoutLongest(List<Aggregate> intervals) => intervals.Sum(static each => each.Count) is > 1 and var count
+        ? (intervals.Sum(static each => each.Sum) - intervals.Max(static each => each.Max)) / (count - 1) : 0;
 
     private double ReadMean(string metric) => GetMean(ReadIntervals(metric));
 

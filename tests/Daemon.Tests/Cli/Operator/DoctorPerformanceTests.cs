@@ -16,6 +16,19 @@ public sealed class DoctorPerformanceTests
         Assert.Equal(exit, run.Exit);
     }
 
+    [Theory]
+    [InlineData("""{"SyncMilliseconds":150,"CommitMilliseconds":160}""", "ADVISORY", 0)]
+    [InlineData("""{"CPUWaitingThreads":2,"CPULimitCores":2,"CommitMilliseconds":499}""", "ADVISORY", 0)]
+    [InlineData("""{"CPUWaitingThreads":2,"CPULimitCores":2,"CommitMilliseconds":500}""", "WARNING", 2)]
+    [InlineData("""{"CPUThrottledShare":0.5,"CPULimitCores":1}""", "WARNING", 2)]
+    public async Task Small_delay_does_not_change_the_exit_code(string load, string label, int exit)
+    {
+        using StubAgent agent = DoctorStubs.CreateAgent(Voter("s1", load), Voter("s2", "{}"), Voter("s3", "{}"));
+        CliRun run = await agent.Run("doctor", "-only=performance");
+        Assert.StartsWith(label, run.Out, StringComparison.Ordinal);
+        Assert.Equal(exit, run.Exit);
+    }
+
     [Fact]
     public async Task Figures_are_shown_and_servers_without_any_cause_no_finding()
     {

@@ -55,7 +55,7 @@ public sealed class BottleneckRulesTests
 
     [Fact]
     public void Throttled_leader_is_named_instead_of_its_disk_and_links() => Assert.Equal(
-        ["s1 is throttled: its CPU quota of 0.1 cores runs out in 90% of the scheduler's periods"],
+        ["server s1 is throttled: its CPU quota of 0.1 cores runs out in 90% of the scheduler's periods"],
         Find(Lead(s_throttled with { SyncMilliseconds = 150 }, commit: 600, roundTrip: 190, lag: 800), s_busy, s_busy));
 
     [Fact]
@@ -64,8 +64,8 @@ public sealed class BottleneckRulesTests
         BottleneckRules.Find([new("1", "s1", true, s_throttled with { SyncMilliseconds = 2000 })]).Select(static each => each.Kind));
 
     [Theory]
-    [InlineData(3.8, 0.1, "s1 uses 95% of its 4 cores")]
-    [InlineData(0.4, 2, "s1 waits for a core longer than it runs, and gets 0.4 cores of the host's 4 cores")]
+    [InlineData(3.8, 0.1, "server s1 uses 95% of its 4 cores")]
+    [InlineData(0.4, 2, "server s1 waits for a core longer than it runs, and gets 0.4 cores of the host's 4 cores")]
     [InlineData(0.01, 0.2, null)]
     public void Lack_of_cores_is_named(double used, double waiting, string? expected) =>
         Assert.Equal(expected, Find(s_busy with { CpuCores = used, CpuWaitingThreads = waiting }).SingleOrDefault());
@@ -93,6 +93,12 @@ public sealed class BottleneckRulesTests
     }
 
     [Fact]
+    public void Limit_comes_before_a_minor_delay() => Assert.Equal(
+        [(BottleneckKind.Limit, false), (BottleneckKind.Cpu, true)],
+        BottleneckRules.Find([new("1", "s1", true, s_busy with { CpuWaitingThreads = 3, Rejections = [new(LimitNames.WriteRate, 40)] })])
+            .Select(static each => (each.Kind, each.IsMinor)));
+
+    [Fact]
     public void Read_replica_may_be_far_away() => Assert.Empty(BottleneckRules.Find(
         [new("s1", "s1", IsVoter: true, Lead(s_busy, roundTrip: 160, fastest: 150)), new("s2", "s2", IsVoter: false, s_busy)]));
 
@@ -102,7 +108,7 @@ public sealed class BottleneckRulesTests
     [InlineData(LimitNames.Watches, "blocking queries and streams because of its memory budget")]
     [InlineData("limits.of_a_later_release", "requests because of limits.of_a_later_release")]
     public void Limit_is_named(string limit, string expected) =>
-        Assert.Equal([$"s1 has recently rejected 40 {expected}"], Find(s_busy with { Rejections = [new(limit, 40)] }));
+        Assert.Equal([$"server s1 has recently rejected 40 {expected}"], Find(s_busy with { Rejections = [new(limit, 40)] }));
 
     private static ServerLoad Lead(ServerLoad load, double commit = 20, double roundTrip = 3, double fastest = 1, double lag = 25) =>
         load with { CommitMilliseconds = commit, Followers = [new("s2", roundTrip, fastest, lag), new("s3", roundTrip, fastest, lag)] };

@@ -30,6 +30,14 @@ public sealed class LoadReaderTests
     }
 
     [Fact]
+    public void Recent_round_trip_ignores_one_pause()
+    {
+        MetricSeries heartbeats = _metrics.Series(MetricKind.Sample, LoadMetrics.Heartbeat, new MetricLabel("peer_id", "s2"));
+        foreach (double milliseconds in new[] { 1, 3000, 3 }) heartbeats.Record(milliseconds);
+        Assert.Equal([new FollowerLoad("s2", 2, 1, 0)], LoadReader.Read(_metrics, LoadPeriod.Recent, ["s2"]).Followers);
+    }
+
+    [Fact]
     public void Filtered_metrics_stay_out_of_the_outputs()
     {
         Sync(seconds: 20, milliseconds: 5);
@@ -70,7 +78,7 @@ public sealed class LoadReaderTests
         Assert.Equal(
             [
                 "the heap of s1 is nearly full, with 90 MiB of 100 MiB, and the GC pauses it 50% of the time",
-                "s1 is throttled: its CPU quota of 0.25 cores runs out in 90% of the scheduler's periods",
+                "server s1 is throttled: its CPU quota of 0.25 cores runs out in 90% of the scheduler's periods",
             ],
             BottleneckRules.Find([new("1", "s1", IsVoter: true, load)]).Select(static each => each.Cause));
     }

@@ -10,8 +10,9 @@ internal static class PerformanceDiagnosis
     {
         foreach (Bottleneck bottleneck in BottleneckRules.Find([.. servers.Select(static each => each.Figures)]))
         {
-            bool isDisk = bottleneck.Kind == BottleneckKind.Disk && diagnosis.IsSelected(Areas.Disks);
-            diagnosis.AddWarning(isDisk ? Areas.Disks : Areas.Performance, bottleneck.Message);
+            string area = bottleneck.Kind == BottleneckKind.Disk && diagnosis.IsSelected(Areas.Disks) ? Areas.Disks : Areas.Performance;
+            if (bottleneck.IsMinor) diagnosis.AddAdvisory(area, bottleneck.Message);
+            else diagnosis.AddWarning(area, bottleneck.Message);
         }
 
         foreach (SurveyedServer server in servers)
@@ -41,6 +42,7 @@ internal static class PerformanceDiagnosis
             where follower.RoundTripMilliseconds > 0
             select $"round trip to {server.Name} {FormatTime(follower.RoundTripMilliseconds)} "
                 + $"with lag {FormatTime(follower.LagMilliseconds)}");
-        return figures.Count > 0 ? string.Join(", ", figures) : "has too few measurements yet";
+        return figures.Count == 0 ? "has too few measurements yet"
+            : string.Join(", ", figures) + (load.CpuCores > 0 ? "" : "; other figures need 30 s of measurements");
     }
 }

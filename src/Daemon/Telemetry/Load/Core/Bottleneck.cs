@@ -19,6 +19,9 @@ internal enum BottleneckKind
 /// <param name="Remedy">A sentence without the full stop.</param>
 internal sealed record Bottleneck(BottleneckKind Kind, string Cause, string Remedy)
 {
+    /// <summary>Whether the cause only delays requests, and so little that a cluster may live with it, as with distant voters.</summary>
+    public bool IsMinor { get; init; }
+
     public string Message => $"{Cause}. {Remedy}";
 }
 

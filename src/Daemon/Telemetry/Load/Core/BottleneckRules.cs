@@ -21,28 +21,34 @@ internal static class BottleneckRules
     private const double LagMilliseconds = 500;
     private const int RejectionsMin = 10;
 
+    /// <summary>While writes are faster than this, a cause that exhausts no limit is minor.</summary>
+    private const double SlowCommitMilliseconds = 500;
+
     /// <summary>A server that lacks CPU or memory measures everything as slow, so its timings are ignored below this value.</summary>
     private const double StrainedMilliseconds = 1000;
 
     /// <summary>How often a sync or a round trip may have to wait for a core on each server.</summary>
     private const int WakeupsPerOperation = 4;
 
-    private const string ShowTop = "\"operator top\" shows which clients cause the load";
+    private const string ShowTop = "consul-fast operator top shows which clients cause the load";
 
-    /// <summary>Returns what limits the cluster, causes before their possible symptoms. Empty for a healthy cluster.</summary>
+    /// <summary>Returns what limits the cluster: causes before their symptoms, and minor ones last. Empty if it is healthy.</summary>
     public static IReadOnlyList<Bottleneck> Find(IReadOnlyList<ServerFigures> servers)
     {
-        List<Bottleneck?> found = [FindSlowDisks(servers)];
+        double commit = servers.Select(static each => each.Load?.CommitMilliseconds ?? 0).DefaultIfEmpty().Max();
+        List<Bottleneck?> exhausted = [], delays = [FindSlowDisks(servers, commit)];
         foreach (ServerFigures server in servers)
         {
             if (server.Load is not { } load) continue;
-            found.Add(FindMemoryShortage(server.Name, load));
-            found.Add(FindCpuShortage(server.Name, load));
-            if (load.Followers.Count > 0) found.AddRange(FindSlowFollowers(server.Name, load, servers));
-            foreach (LimitRejections rejections in load.Rejections) found.Add(FindLimit(server.Name, rejections));
+            exhausted.Add(FindMemoryShortage(server.Name, load));
+            if (FindCpuShortage(server.Name, load) is { } shortage) exhausted.Add(shortage);
+            else delays.Add(FindBusyHost(server.Name, load));
+            delays.AddRange(FindSlowFollowers(server.Name, load, servers));
+            exhausted.AddRange(load.Rejections.Select(rejections => FindLimit(server.Name, rejections)));
         }
 
-        return [.. found.OfType<Bottleneck>().OrderBy(static each => each.Kind)];
+        IEnumerable<Bottleneck> rated = delays.OfType<Bottleneck>().Select(each => each with { IsMinor = commit < SlowCommitMilliseconds });
+        return [.. exhausted.OfType<Bottleneck>().Concat(rated).OrderBy(static each => (each.IsMinor, each.Kind))];
     }
 
     private static Bottleneck? FindMemoryShortage(string name, ServerLoad load)
@@ -68,41 +74,39 @@ internal static class BottleneckRules
         {
             return new(
                 BottleneckKind.Cpu,
-                $"{name} is throttled: its CPU quota of {FormatCores(load.CpuLimitCores)} runs out in "
+                $"server {name} is throttled: its CPU quota of {FormatCores(load.CpuLimitCores)} runs out in "
                 + $"{FormatShare(load.CpuThrottledShare)} of the scheduler's periods",
                 "Raise or remove the CPU limit of its container or systemd unit");
         }
 
-        if (load.CpuLimitCores > 0 && load.CpuCores >= load.CpuLimitCores * BusyCpuShare)
-        {
-            string share = FormatShare(Math.Min(1, load.CpuCores / load.CpuLimitCores));
-            return new(
-                BottleneckKind.Cpu, $"{name} uses {share} of its {FormatCores(load.CpuLimitCores)}",
-                $"Add cores, or spread reads over the servers with ?stale; {ShowTop}");
-        }
-
-        return load.CpuWaitingThreads < Math.Max(WaitingThreads, load.CpuCores) ? null : new(
-            BottleneckKind.Cpu,
-            $"{name} waits for a core longer than it runs, and gets {FormatCores(load.CpuCores)} of the host's "
-            + FormatCores(load.CpuLimitCores),
-            "Move other programs off its host, or add cores");
+        if (load.CpuLimitCores == 0 || load.CpuCores < load.CpuLimitCores * BusyCpuShare) return null;
+        string share = FormatShare(Math.Min(1, load.CpuCores / load.CpuLimitCores));
+        return new(
+            BottleneckKind.Cpu, $"server {name} uses {share} of its {FormatCores(load.CpuLimitCores)}",
+            $"Add cores, or spread reads over the servers with ?stale; {ShowTop}");
     }
 
+    private static Bottleneck? FindBusyHost(string name, ServerLoad load) =>
+        load.CpuWaitingThreads < Math.Max(WaitingThreads, load.CpuCores) ? null : new(
+            BottleneckKind.Cpu,
+            $"server {name} waits for a core longer than it runs, and gets {FormatCores(load.CpuCores)} of the host's "
+            + FormatCores(load.CpuLimitCores),
+            "Move other programs off its host, or add cores");
+
     private static bool IsStrained(ServerLoad? load) =>
-        load is not null && (FindMemoryShortage("", load) ?? FindCpuShortage("", load)) is not null;
+        load is not null && (FindMemoryShortage("", load) ?? FindCpuShortage("", load) ?? FindBusyHost("", load)) is not null;
 
     private static double EstimateWaitForCore(ServerLoad? load) => WakeupsPerOperation * (load?.CpuDelayMilliseconds ?? 0);
 
     private static bool HasSlowDisk(ServerLoad? load) =>
         load?.SyncMilliseconds - EstimateWaitForCore(load) >= (IsStrained(load) ? StrainedMilliseconds : SlowSyncMilliseconds);
 
-    private static Bottleneck? FindSlowDisks(IReadOnlyList<ServerFigures> servers)
+    private static Bottleneck? FindSlowDisks(IReadOnlyList<ServerFigures> servers, double commit)
     {
         ServerFigures[] slow = [.. servers.Where(static each => HasSlowDisk(each.Load))];
         if (slow.Length == 0) return null;
         double[] times = [.. slow.Select(static each => each.Load!.SyncMilliseconds)];
         string names = slow.Length > 1 && slow.Length == servers.Count ? "all servers" : ListNames(slow);
-        double commit = servers.Max(static each => each.Load?.CommitMilliseconds ?? 0);
         return new(
             BottleneckKind.Disk, ExplainWrites(commit, times, $"syncs take {FormatRange(times)} on {names}"),
             "Move the data directory to a faster disk, such as a local SSD, or stop the other programs that use the disk");
@@ -164,7 +168,7 @@ internal static class BottleneckRules
             _ => ("requests", $"Raise the limit, or send fewer requests; {ShowTop}"),
         };
         string reason = rejections.Limit == LimitNames.Watches ? "its memory budget" : rejections.Limit;
-        return new(BottleneckKind.Limit, $"{name} has recently rejected {rejections.Count} {what} because of {reason}", remedy);
+        return new(BottleneckKind.Limit, $"server {name} has recently rejected {rejections.Count} {what} because of {reason}", remedy);
     }
 
     /// <summary>
