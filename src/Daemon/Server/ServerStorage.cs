@@ -59,15 +59,18 @@ internal sealed class ServerStorage : IDisposable
         if (!IsOnDisk(config) || ForeignData.Find(RaftDirectory(config)) is not { } found) return;
         const string BySnapshot = "Servers of Consul 1.11 and later cannot be replaced one at a time, so migrate them by snapshot: start "
             + "Consul again, stop all writers, run \"consul snapshot save backup.snap\", stop all Consul servers, and start the new "
-            + "servers with an empty data_dir and -restore=backup.snap";
-        const string InPlace = "If the cluster has other servers, move this directory aside and start with an empty data_dir: "
+            + "servers with a new data_dir and -restore=backup.snap";
+        const string InPlace = "If the cluster has other servers, move this directory aside and start with a new data_dir: "
             + "the server receives the current state from the leader. Do not restore a snapshot then, because that would roll back "
             + "the whole cluster. Only if this is the cluster's only server, start Consul again, stop all writers, "
-            + "run \"consul snapshot save backup.snap\", start this server with an empty data_dir, "
-            + "and run \"consul-fast snapshot restore backup.snap\". These steps are for Consul 1.10 and earlier. " + BySnapshot;
+            + "run \"consul snapshot save backup.snap\", and start this server with a new data_dir and -restore=backup.snap. "
+            + "These steps are for Consul 1.10 and earlier. " + BySnapshot;
+        const string Copy = "Prepare each new data_dir with \"consul-fast migrate check -data-dir=OLD -copy-to=NEW\", or the server "
+            + "loses its node ID and locks, its services, its tokens and its gossip keys";
+        string steps = ForeignData.IsOfNewerConsul(config.Node.DataDir, RaftDirectory(config)) ? BySnapshot : InPlace;
         throw new ConfigException(
             $"data_dir \"{config.Node.DataDir}\" belongs to a Consul server: {found} holds its Raft data, which cannot be read here. "
-            + $"Nothing was changed. {(ForeignData.IsOfNewerConsul(config.Node.DataDir, RaftDirectory(config)) ? BySnapshot : InPlace)}");
+            + $"Nothing was changed. {steps}. {Copy}");
     }
 
     /// <exception cref="IOException">

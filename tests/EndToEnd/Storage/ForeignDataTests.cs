@@ -35,7 +35,7 @@ public sealed class ForeignDataTests
         Assert.Contains("-restore=backup.snap", agent.Output.Text);
         bool isReplaceable = files is not (["raft/wal/wal-meta.db"] or [_, "server_metadata.json"]);
         Assert.Equal(isReplaceable, agent.Output.Contains("Do not restore a snapshot then, because that would roll back"));
-        Assert.Equal(isReplaceable, agent.Output.Contains("consul-fast snapshot restore"));
+        Assert.Contains("migrate check -data-dir=OLD -copy-to=NEW", agent.Output.Text);
         Assert.Equal(before, Describe(data));
     }
 
