@@ -5,6 +5,9 @@ internal static class BuildVersion
 {
     private const int Parts = 3;
 
+    /// <summary>The first Consul version whose servers cannot share a Raft cluster with Consul.Fast.</summary>
+    public static readonly Version FirstWithNewerLog = new(1, 11, 0);
+
     /// <summary>Finds the version in a build tag. Returns false if there is none.</summary>
     public static bool TryFind(string build, out string version)
     {

@@ -41,6 +41,7 @@ internal sealed class DoctorChecks(DoctorClient client, Diagnosis diagnosis, Rem
         await _certificates.RunAsync(agent);
         var membership = new MembershipDiagnosis(diagnosis, remedies);
         if (diagnosis.IsSelected(Areas.Membership)) membership.CheckNodeIds((await client.ListLanAsync()).Members);
+        await new OldServerDiagnosis(client, diagnosis).RunAsync();
         bool reachesServer = membership.Run(leader, agent, client.IsLocalDatacenter);
         if (!reachesServer)
         {

@@ -32,6 +32,11 @@ internal sealed class GossipMember(JsonElement item, bool isWan = false)
 
     public bool IsReadReplica => _member.IsReadReplica;
 
+    /// <summary>Whether the member is a Consul server that cannot share a Raft cluster with Consul.Fast.</summary>
+    public bool IsNewerConsulServer =>
+        IsServer && !_member.IsConsulFast && BuildVersion.TryFind(_member.Build, out string version)
+        && BuildVersion.IsAtLeast(version, BuildVersion.FirstWithNewerLog);
+
     /// <summary>Whether the member is a server that advertises the ID of a formed cluster.</summary>
     public bool HasCluster { get; } = GetTag(item, ServerTags.ClusterTag).Length > 0;
 

@@ -50,7 +50,8 @@ internal sealed class ServerDiagnosis(DoctorClient client, Diagnosis diagnosis, 
             return;
         }
 
-        servers = [.. servers.Where(static each => !each.IsAbandoned)];
+        string[] old = await new OldServerDiagnosis(client, diagnosis).FindAsync();
+        servers = [.. servers.Where(each => !each.IsAbandoned && (each.InRaft || !old.Contains(each.Name)))];
         SurveyedServer[] reporting = [.. servers.Where(static each => each.Error.Length == 0)];
         foreach (SurveyedServer server in servers.Where(static each => each.IsReachable && each.Error.Length > 0))
         {

@@ -27,6 +27,9 @@ internal sealed class ServerAdmission(
     /// <inheritdoc cref="AbsenceGuard.IsRetired"/>
     public Func<ServerTags, bool> IsRetired { get; init; } = static _ => false;
 
+    /// <summary>Returns whether this cluster's state came from a snapshot.</summary>
+    public Func<bool> IsRestored { get; init; } = static () => false;
+
     private ClusterConfiguration Configuration => consensus.Configuration.Configuration;
 
     /// <returns>Null if the server may be added, otherwise the reason for rejecting it.</returns>
@@ -90,13 +93,14 @@ internal sealed class ServerAdmission(
         if (!hasOtherLeader && history.Contains(server.Id)) return null;
         return new Rejection(
             "not adding the server to Raft, because it has Raft state of another cluster, which would be overwritten; "
+            + "if this cluster has replaced it, stop and disable it; "
             + "if it is meant to join this cluster, restart it with an empty data directory",
-            IsEstablished: hasOtherLeader && stats.Value.LastIndex > consensus.Status.LastLogIndex);
+            IsEstablished: hasOtherLeader && !IsRestored() && stats.Value.LastIndex > consensus.Status.LastLogIndex);
     }
 
     /// <summary>
     /// Consul's clients cannot distinguish two clusters in one pool, and send requests to both. A server that bootstrapped alone
-    /// therefore yields to a working cluster with a longer log.
+    /// therefore yields to a working cluster with a longer log, unless it began with a snapshot and so is that cluster's successor.
     /// </summary>
     private void UpdateFence()
     {

@@ -18,6 +18,7 @@ internal sealed record ServerLeadership(
         var admission = new ServerAdmission(raft.Node, agent.Lan, history, server.Network.Probe, raft.Fence, server.Time)
         {
             IsRetired = absence.IsRetired,
+            IsRestored = () => server.Store.Current.LastRestoreIndex(watches: null) > 0,
         };
         var autopilot = new ServerAutopilot(
             agent.Config, raft.Node, agent.Lan, agent.Wan, server.Store, commands, server.Network.Probe, admission, server.Time,

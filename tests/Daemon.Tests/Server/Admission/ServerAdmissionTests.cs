@@ -89,6 +89,16 @@ public sealed class ServerAdmissionTests : AsyncDisposableTest, IServerProbe
     }
 
     [Fact]
+    public async Task Restored_server_does_not_yield_to_the_server_that_it_replaced()
+    {
+        (_stats, _leader) = (new RaftStats("0", 500, 2), GetAddress(2));
+        var admission = new ServerAdmission(_fixture.Raft, _fixture, _history, this, _fence, TimeProvider.System) { IsRestored = () => true };
+        Assert.True(ServerTags.TryRead(_fixture.Join(2), out ServerTags old));
+        Assert.Contains("stop and disable it", await admission.AdmitAsync(old), StringComparison.Ordinal);
+        Assert.Null(_fence.Reason);
+    }
+
+    [Fact]
     public async Task Raft_peer_without_a_cluster_ID_must_be_known_to_a_member()
     {
         _fixture.AddVoters(2);
@@ -137,7 +147,7 @@ public sealed class ServerAdmissionTests : AsyncDisposableTest, IServerProbe
         Assert.True(ServerTags.TryRead(member, out ServerTags tags));
         string?[] errors = [await _admission.AdmitAsync(tags), policy.CheckPeerVersion(GetAddress(2))];
         if (isAccepted) Assert.All(errors, Assert.Null);
-        else Assert.All(errors, static error => Assert.Contains("start the new ones with -restore", error, StringComparison.Ordinal));
+        else Assert.All(errors, static error => Assert.Matches("^(?!.*restore).*stop and disable that server", error));
     }
 
     [Theory]
