@@ -71,6 +71,7 @@ internal sealed class ServerNode : IAgentRole
     private readonly LeaveSequence _leave;
     private readonly Bootstrapper? _bootstrapper;
     private DeferredBootstrap? _deferred;
+    private IgnoredRestore? _ignoredRestore;
     private ITimer? _clockSampling;
 
     /// <summary>Opens the on-disk state. The node does not participate in the cluster until <see cref="StartAsync"/> is called.</summary>
@@ -226,6 +227,8 @@ internal sealed class ServerNode : IAgentRole
         }
 
         _deferred?.Start(firstJoin);
+        _ignoredRestore = new IgnoredRestore(_server);
+        _ignoredRestore.Start();
         _leadership.Guard.Start();
         _leadership.Absence.Start(firstJoin);
         _schedule.Start();
@@ -357,6 +360,7 @@ internal sealed class ServerNode : IAgentRole
         await _coordinates.DisposeAsync();
         if (_bootstrapper is not null) await _bootstrapper.DisposeAsync();
         if (_deferred is not null) await _deferred.DisposeAsync();
+        if (_ignoredRestore is not null) await _ignoredRestore.DisposeAsync();
         await _leadership.Loop.DisposeAsync();
         await _peering.StopAsync();
         await _leadership.Guard.DisposeAsync();

@@ -66,6 +66,7 @@ internal sealed class ServerDiagnosis(DoctorClient client, Diagnosis diagnosis, 
         if (servers.Any(static each => each.IsDisconnected)) diagnosis.MarkImplicated(Areas.Clocks);
         foreach (SurveyedServer server in reporting) Check(server);
         Compare(reporting, isComplete: reporting.Length == servers.Length);
+        ReportIgnoredRestore([.. reporting.Where(static each => each.IsRestoreIgnored).Select(static each => each.Name)]);
         KvStoreDiagnosis.Check(reporting, diagnosis);
         StateLevelDiagnosis.Check(servers, diagnosis, remedies);
         // Only a leader replicates, and the request would wait for one.
@@ -97,6 +98,16 @@ internal sealed class ServerDiagnosis(DoctorClient client, Diagnosis diagnosis, 
                 diagnosis.AddCritical(Areas.Quorum, server.FenceReason, Remedy);
             }
         }
+    }
+
+    private void ReportIgnoredRestore(string[] names)
+    {
+        if (names.Length == 0) return;
+        diagnosis.AddWarning(
+            Areas.Backups,
+            $"restore is set on {NameList.Format(names)}, but the cluster first started without it and has never restored a snapshot. "
+            + "Restore the file, which discards every write since that start, or remove the setting",
+            remedies.FormatForDatacenter("snapshot restore", "FILE"));
     }
 
     private void CheckDisk(SurveyedServer server)

@@ -72,6 +72,8 @@ internal sealed class SurveyedServer(JsonElement item)
 
     public string BackupError { get; } = item.Field("Report").Text("BackupError");
 
+    public bool IsRestoreIgnored { get; } = item.Field("Report").Flag("RestoreIgnored");
+
     public long KvStoreBytes { get; } = (long)item.Field("Report").Number("KVStoreBytes");
 
     public long KvHistoryBytes { get; } = (long)item.Field("Report").Number("KVHistoryBytes");

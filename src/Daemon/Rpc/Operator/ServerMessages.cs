@@ -63,6 +63,10 @@ public sealed record ServerReport
     /// <summary>Why the last scheduled snapshot failed; empty if it succeeded.</summary>
     public string BackupError { get; init; } = "";
 
+    /// <summary>Whether the server has <c>restore</c> set, but its cluster has never restored a snapshot. Omitted if false.</summary>
+    [Field(OmitEmpty = true)]
+    public bool RestoreIgnored { get; init; }
+
     /// <summary>The cluster's state level, as far as the server has applied the log.</summary>
     public int StateLevel { get; init; }
 

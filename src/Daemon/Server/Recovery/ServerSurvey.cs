@@ -7,6 +7,7 @@ using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Server.Connect;
+using Consul.Fast.Daemon.Server.Restore;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Net.Timers;
@@ -183,6 +184,7 @@ internal sealed class ServerSurvey(
             CaError = caHealth.Error ?? "",
             CaWarning = caHealth.Warning ?? "",
             BackupError = backupError(),
+            RestoreIgnored = IgnoredRestore.Applies(server),
             StateLevel = levels.Level,
             IgnoresIdempotencyKeys = levels.IgnoresKeys,
             RaftMultiplier = config.Raft.Multiplier,

@@ -19,4 +19,9 @@ internal static partial class RestoreLog
 
     [LoggerMessage(5384, LogLevel.Information, "bootstrapping from the snapshot: index={Index} peers={Peers}")]
     public static partial void Restored(ILogger logger, ulong index, string peers);
+
+    [LoggerMessage(5387, LogLevel.Warning, "the snapshot was never restored, because the cluster first started without it; to restore it, "
+        + "run \"consul-fast snapshot restore FILE\", which discards every write since that start; otherwise remove the restore setting: "
+        + "path={Path}")]
+    public static partial void Ignored(ILogger logger, string path);
 }

@@ -23,4 +23,13 @@ public sealed class DoctorMigrationTests
         Assert.Equal(isReported, report.StartsWith(Finding, StringComparison.Ordinal));
         Assert.Equal(!isReported, report.Contains("old is in the gossip pool but is not a Raft peer yet", StringComparison.Ordinal));
     }
+
+    [Fact]
+    public async Task Ignored_restore_is_reported_with_the_command_that_restores()
+    {
+        using StubAgent agent = CreateAgent(Voter("s1").Replace("\"Version\"", "\"RestoreIgnored\":true,\"Version\"", StringComparison.Ordinal));
+        string report = (await agent.Run("doctor", "-only=backups")).Out;
+        Assert.StartsWith("WARNING   backups: restore is set on s1, but", report, StringComparison.Ordinal);
+        Assert.Matches(@"\$ consul-fast snapshot restore .*FILE", report);
+    }
 }
