@@ -95,6 +95,8 @@ public sealed class BlockingCallTests
         [("src/Daemon/Server/Backup/", Files)] = "runs on a work queue",
         [("src/Daemon/Server/Connect/Vault/VaultSession.cs::ReadCredential", Files)] = "runs on a work queue",
         [("src/Daemon/Server/Connect/Vault/VaultCredentialFiles.cs::IsSecretFile", Files)] = "runs on a work queue",
+        [("src/Daemon/Compatibility/ImportCheck.cs", Files)] = "the start, and a command",
+        [("src/Daemon/Server/Restore/ConsulImport.cs", Files)] = "a work queue",
         [("src/Daemon/Server/Restore/InitialSnapshot.cs", Files)] = "the start, and a work queue",
         [("src/Daemon/Server/ServerStorage.cs", Files)] = "the start",
         [("src/Daemon/Telemetry/Logging/", Files)] = "the thread that writes the log",
@@ -106,6 +108,7 @@ public sealed class BlockingCallTests
         [("src/Net/Tls/FileRemedy.cs", Files)] = "runs on the thread that has just failed to read the file",
         [("src/Net/Tls/PemFiles.cs", Files)] = "the start, a reload, and a timer that looks for new certificates",
         [("src/Storage/Files/", Files)] = "for the writers of log and snapshots, and the thread that deletes",
+        [("src/Storage/Import/", Files)] = "the start, a work queue, and commands",
         [("src/Storage/Log/", Files)] = "the thread of the log writer, and the start",
         [("src/Storage/Snapshots/", Files)] = "work queues; only packing and unpacking an archive uses the thread pool",
     };

@@ -4,9 +4,9 @@ using Consul.Fast.Net.MsgPack;
 namespace Consul.Fast.Consensus.Core;
 
 /// <summary>Encodes and decodes Raft configurations in log entries and snapshots.</summary>
-internal static class ConfigurationCodec
+public static class ConfigurationCodec
 {
-    public static byte[] Encode(ClusterConfiguration configuration)
+    internal static byte[] Encode(ClusterConfiguration configuration)
     {
         ArrayBufferWriter<byte> output = new(64 + (configuration.Servers.Count * 96));
         var writer = new MsgPackWriter(output);
@@ -28,7 +28,7 @@ internal static class ConfigurationCodec
     }
 
     /// <summary>Encodes the legacy format: a list of voter addresses.</summary>
-    public static byte[] EncodePeers(ClusterConfiguration configuration)
+    internal static byte[] EncodePeers(ClusterConfiguration configuration)
     {
         ArrayBufferWriter<byte> output = new(64 + (configuration.Servers.Count * 32));
         var writer = new MsgPackWriter(output);
@@ -79,6 +79,7 @@ internal static class ConfigurationCodec
     /// <summary>Decodes an entry's configuration. Returns false if it is not a configuration entry or cannot be decoded.</summary>
     public static bool TryDecode(LogEntry entry, out ClusterConfiguration configuration)
     {
+        ArgumentNullException.ThrowIfNull(entry);
         switch (entry.Type)
         {
             case EntryType.Configuration:

@@ -10,7 +10,7 @@ namespace Consul.Fast.Consensus.Node;
 /// Manual recovery from quorum loss. A <c>peers.json</c> file next to the Raft data lists the remaining servers. On the next start, the
 /// whole log is treated as committed and those servers become the configuration.
 /// </summary>
-internal static class PeersRecovery
+public static class PeersRecovery
 {
     private const string ExplanationFile = "peers.info";
     private const string Explanation =
@@ -39,7 +39,7 @@ internal static class PeersRecovery
     /// <c>peers.info</c>; a <c>peers.json</c> that predates it has a legacy format and is deleted without being read.
     /// </summary>
     /// <exception cref="InvalidDataException">The file does not hold a valid configuration.</exception>
-    public static ClusterConfiguration? Read(string directory)
+    internal static ClusterConfiguration? Read(string directory)
     {
         string peers = Path.Combine(directory, "peers.json");
         string note = Path.Combine(directory, ExplanationFile);
@@ -51,13 +51,19 @@ internal static class PeersRecovery
             return null;
         }
 
-        if (!File.Exists(peers)) return null;
+        return File.Exists(peers) ? ReadFile(peers) : null;
+    }
+
+    /// <summary>Returns the servers that a <c>peers.json</c> file lists, and changes nothing.</summary>
+    /// <exception cref="InvalidDataException">The file does not hold a valid configuration.</exception>
+    public static ClusterConfiguration ReadFile(string peers)
+    {
         ClusterConfiguration configuration = Parse(peers);
         return ConfigurationRules.Validate(configuration) is { } error ? throw Damage(peers, error) : configuration;
     }
 
     /// <summary>Removes <c>peers.json</c> durably. If it reappeared after a power failure, the recovery would run again.</summary>
-    public static void Finish(string directory)
+    internal static void Finish(string directory)
     {
         File.Delete(Path.Combine(directory, "peers.json"));
         DiskSync.SyncDirectory(directory);
@@ -65,7 +71,7 @@ internal static class PeersRecovery
 
     /// <summary>Writes the recovered state as a snapshot at the end of the log, with the new configuration.</summary>
     /// <exception cref="InvalidDataException">There is no state to recover.</exception>
-    public static async Task<RecoveredState> RunAsync(
+    internal static async Task<RecoveredState> RunAsync(
         RecoveredState state, ClusterConfiguration configuration, ILogStore log, ISnapshotStore snapshots, IStateMachine machine,
             ILogger logger)
     {

@@ -3,6 +3,7 @@ using Consul.Fast.Daemon.Config.Image;
 using Consul.Fast.Daemon.Config.Origins;
 using Consul.Fast.Daemon.Config.Schema;
 using Consul.Fast.Daemon.Config.Sources;
+using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Config;
 
@@ -15,6 +16,9 @@ internal sealed record ConfigInput(
 {
     /// <summary>Settings received from the servers, not yet decoded. They have the lowest precedence.</summary>
     public ConfigObject? AutoConfig { get; init; }
+
+    /// <inheritdoc cref="ConfigBuilder.MayImport"/>
+    public bool MayImport { get; init; } = true;
 
     /// <summary>The <c>-set</c> flags, in order.</summary>
     public IReadOnlyList<SettingAssignment> Assignments { get; init; } = [];
@@ -94,12 +98,13 @@ internal static class ConfigLoader
         warnings.AddRange(nearMisses.Select(static each => each.Warning));
         inspect?.Invoke(SettingOrigins.Trace(merged, layers, environment));
 
-        var builder = new ConfigBuilder(merged, devMode, environment);
+        var builder = new ConfigBuilder(merged, devMode, environment) { MayImport = input.MayImport && !input.DefinitionsOnly };
         AgentConfig config = builder.Build(input.DefinitionsOnly);
         if (config.ApiVersion.RejectsUnknownConfigFormat && skipped.Find(paths.Contains) is { } named)
             throw new ConfigException($"file {named} has unknown extension; rename it to end in .hcl or .json, or set -config-format");
         warnings.AddRange(builder.Warnings);
-        if (variables.IsHelmImage && !input.DefinitionsOnly && merged["api_version"] is null) warnings.Add(HelmWarning);
+        if (variables.IsHelmImage && !input.DefinitionsOnly && merged["api_version"] is null && config.ApiVersion != ApiVersion.V121)
+            warnings.Add(HelmWarning);
         warnings.AddRange(EssentialKeys.Where(key => merged[key] is null && layers.Exists(layer => layer.Values[key] is ""))
             .Select(static key => $"{key} is empty and is treated as unset"));
         IReadOnlyList<string> enterprise = KeysByEffect.Find(merged, KeyEffect.Enterprise);

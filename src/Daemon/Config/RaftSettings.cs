@@ -1,5 +1,6 @@
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Storage.Import;
 
 namespace Consul.Fast.Daemon.Config;
 
@@ -15,7 +16,7 @@ internal static class RaftSettings
         Snapshots = Snapshots(config),
         MaxPendingBytes = MemoryBudget.Process.PendingWriteBytes,
         MaxCachedBytes = MemoryBudget.Process.RaftLogCacheBytes,
-        PeersDirectory = config.Node.DevMode || config.Node.DataDir.Length == 0 ? null : Path.Combine(config.Node.DataDir, "raft"),
+        PeersDirectory = config.Node.DevMode || config.Node.DataDir.Length == 0 ? null : DataLayout.RaftDirectory(config.Node.DataDir),
     };
 
     public static SnapshotPolicy Snapshots(AgentConfig config) =>

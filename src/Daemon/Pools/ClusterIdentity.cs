@@ -3,6 +3,7 @@ using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Files;
 using Consul.Fast.Net;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Storage.Import;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Pools;
@@ -33,7 +34,7 @@ internal sealed class ClusterIdentity(string? file, ILogger logger, string? know
     public static ClusterIdentity Create(AgentConfig config, ILogger logger)
     {
         bool hasLog = config.Server.Enabled && !config.Node.DevMode && config.Node.DataDir.Length > 0;
-        string? file = hasLog ? Path.Combine(config.Node.DataDir, "raft", "cluster-id") : null;
+        string? file = hasLog ? Path.Combine(DataLayout.RaftDirectory(config.Node.DataDir), "cluster-id") : null;
         return new ClusterIdentity(file, logger, PoolOptions.FilePath(config, "known-clusters"));
     }
 

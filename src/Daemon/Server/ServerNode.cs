@@ -199,9 +199,14 @@ internal sealed class ServerNode : IAgentRole
         _leadership.Absence.AnnounceIn(pools);
     }
 
-    /// <summary>Verifies the snapshot of <c>-restore</c>, if this server is going to use it, and then opens the RPC port.</summary>
+    /// <summary>Imports Consul's data or verifies the snapshot of <c>-restore</c>, if necessary, and then opens the RPC port.</summary>
     public async Task<(int RpcPort, string RestoreChecksum)> ListenAsync(CancellationToken cancellation)
     {
+        using (ConsulImport? import = await ConsulImport.OpenAsync(Config, Raft.Storage, Logger, cancellation))
+        {
+            if (import is not null) await import.StoreAloneAsync();
+        }
+
         _deferred = await DeferredBootstrap.CreateAsync(_server, cancellation);
         return (_port.Start(_server.Agent.Network), _deferred?.Checksum ?? "");
     }

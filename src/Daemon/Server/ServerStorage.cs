@@ -1,5 +1,7 @@
 using Consul.Fast.Consensus;
+using Consul.Fast.Daemon.Compatibility;
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Storage.Import;
 using Consul.Fast.Storage.Log;
 using Consul.Fast.Storage.Snapshots;
 using Microsoft.Extensions.Logging;
@@ -50,13 +52,13 @@ internal sealed class ServerStorage : IDisposable
     /// </summary>
     public static bool IsMissing(AgentConfig config) => FilePath(config, FormatVersion.FileName) is { } path && !File.Exists(path);
 
-    /// <summary>Rejects a Consul server's data directory before anything is written to it.</summary>
-    /// <exception cref="ConfigException">
-    /// The directory belongs to a Consul server. The message explains how to migrate its state.
-    /// </exception>
+    /// <summary>Rejects a Consul server's data directory that cannot be imported, before anything is written to it.</summary>
+    /// <exception cref="ConfigException">The message has the cause, and explains how to migrate the state.</exception>
     public static void CheckOwner(AgentConfig config)
     {
-        if (!IsOnDisk(config) || ForeignData.Find(RaftDirectory(config)) is not { } found) return;
+        if (!IsOnDisk(config) || ImportCheck.Run(config.Node.DataDir, config.Server.Restore.Length > 0) is not { } servers) return;
+        if (ImportCheck.CheckVoters(servers, ImportCheck.FindNodeId(config.Node.DataDir, config.Node.Id)) is not { } obstacle) return;
+        string consul = DataLayout.StandardDirectory(config.Node.DataDir);
         const string BySnapshot = "Servers of Consul 1.11 and later cannot be replaced one at a time, so migrate them by snapshot: start "
             + "Consul again, stop all writers, run \"consul snapshot save backup.snap\", stop all Consul servers, and start the new "
             + "servers with an empty data_dir and -restore=backup.snap";
@@ -66,8 +68,8 @@ internal sealed class ServerStorage : IDisposable
             + "run \"consul snapshot save backup.snap\", start this server with an empty data_dir, "
             + "and run \"consul-fast snapshot restore backup.snap\". These steps are for Consul 1.10 and earlier. " + BySnapshot;
         throw new ConfigException(
-            $"data_dir \"{config.Node.DataDir}\" belongs to a Consul server: {found} holds its Raft data, which cannot be read here. "
-            + $"Nothing was changed. {(ForeignData.IsOfNewerConsul(config.Node.DataDir, RaftDirectory(config)) ? BySnapshot : InPlace)}");
+            $"data_dir \"{config.Node.DataDir}\" belongs to a Consul server: {consul} holds its Raft data, which {obstacle}. "
+            + $"Nothing was changed. {(ForeignData.IsOfNewerConsul(config.Node.DataDir, consul) ? BySnapshot : InPlace)}");
     }
 
     /// <exception cref="IOException">
@@ -113,5 +115,5 @@ internal sealed class ServerStorage : IDisposable
 
     public static bool IsOnDisk(AgentConfig config) => !config.Node.DevMode && config.Node.DataDir.Length > 0;
 
-    private static string RaftDirectory(AgentConfig config) => Path.Combine(config.Node.DataDir, "raft");
+    private static string RaftDirectory(AgentConfig config) => DataLayout.RaftDirectory(config.Node.DataDir);
 }

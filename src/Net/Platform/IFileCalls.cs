@@ -34,6 +34,10 @@ public interface IFileCalls
     /// <returns>The lock, or null if the file is already locked.</returns>
     IDisposable? TryLock(string path, out string holder);
 
+    /// <summary>Opens an existing file for reading, with a shared lock that lasts until it is closed.</summary>
+    /// <returns>Null if the file is locked exclusively.</returns>
+    SafeFileHandle? TryOpenShared(string path);
+
     /// <summary>Sets a file's owner and group, each by name or number. An empty value leaves the attribute unchanged.</summary>
     void ChangeOwner(string path, string user, string group);
 }

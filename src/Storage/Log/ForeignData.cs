@@ -31,7 +31,12 @@ public static class ForeignData
     public static bool IsOfNewerConsul(string dataDirectory, string raftDirectory) =>
         File.Exists(Path.Combine(dataDirectory, ServerMetadataFile)) || Directory.Exists(Path.Combine(raftDirectory, WriteAheadLog));
 
-    private static bool HoldsLog(string directory)
+    /// <summary>Returns whether a directory has Consul's log, and none of Consul.Fast.</summary>
+    internal static bool HoldsConsulLog(string directory) =>
+        Logs.Any(name => Path.Exists(Path.Combine(directory, name))) && !HoldsLog(directory);
+
+    /// <summary>Returns whether a directory has a log of Consul.Fast.</summary>
+    internal static bool HoldsLog(string directory)
     {
         string log = Path.Combine(directory, FasterRaftLog.DirectoryName);
         return Directory.Exists(log) && Directory.EnumerateFiles(log, "*" + SegmentFiles.Suffix, Readable).Any();

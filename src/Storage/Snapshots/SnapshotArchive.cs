@@ -76,5 +76,11 @@ public sealed class ReadSnapshot(SnapshotMeta meta, Stream state) : IDisposable
     /// <summary>The state stream from its start; seekable.</summary>
     public Stream State { get; } = state;
 
+    /// <summary>What may differ from the original, if the state was replayed from Consul's data directory.</summary>
+    public IReadOnlyList<string> Warnings { get; init; } = [];
+
+    /// <summary>Like <see cref="Warnings"/>, but for differences that lose nothing.</summary>
+    public IReadOnlyList<string> Notes { get; init; } = [];
+
     public void Dispose() => State.Dispose();
 }

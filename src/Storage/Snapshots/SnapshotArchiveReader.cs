@@ -173,14 +173,14 @@ internal sealed class SnapshotArchiveReader(string temporaryDirectory) : IDispos
 
     private async Task ReadStateAsync(TarEntry entry, CancellationToken cancellation)
     {
-        _state = CreateTemporaryFile();
+        _state = CreateTemporaryFile(temporaryDirectory);
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         await CopyAsync(entry, _state, hash, "failed to read or write snapshot data", cancellation).ConfigureAwait(false);
         _hashes[SnapshotArchive.StateName] = hash.GetHashAndReset();
     }
 
     /// <summary>Creates a file that vanishes even if the process is killed: Windows deletes it, and elsewhere it has no name.</summary>
-    private FileStream CreateTemporaryFile()
+    internal static FileStream CreateTemporaryFile(string temporaryDirectory, int bufferSize = 4096)
     {
         string path = Path.Combine(temporaryDirectory, $"{TemporaryPrefix}{Guid.NewGuid():N}{TemporarySuffix}");
         FileStream? file = null;
@@ -191,6 +191,7 @@ internal sealed class SnapshotArchiveReader(string temporaryDirectory) : IDispos
                 Mode = FileMode.CreateNew,
                 Access = FileAccess.ReadWrite,
                 Options = FileOptions.DeleteOnClose,
+                BufferSize = bufferSize,
             }.WithMode(PlatformFiles.PrivateFile));
             if (PlatformFiles.CanReplaceOpenFiles) File.Delete(path);
             return file;

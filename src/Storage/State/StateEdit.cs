@@ -50,6 +50,9 @@ internal sealed partial class StateEdit(StateTables tables)
 
     public AutopilotConfiguration? Autopilot { get; set; } = tables.Autopilot;
 
+    /// <summary>Set only while Consul's log is imported.</summary>
+    public ReplayRules Rules { get; init; }
+
     /// <summary>The current command's operation, for types that have several; used only for metrics.</summary>
     public string Operation { get; set; } = "";
 

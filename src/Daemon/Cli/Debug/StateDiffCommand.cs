@@ -28,8 +28,9 @@ internal sealed class StateDiffCommand : FlagCommand
 
           Compares two snapshots record by record and reports the differences in record
           order. A and B are files from 'consul-fast snapshot save', or server data
-          directories, in which case the latest snapshot is used. KV values and other
-          secrets are compared but not shown.
+          directories, in which case the latest snapshot is used. A stopped Consul
+          server's log is replayed onto it. KV values and other secrets are compared
+          but not shown.
 
           Servers in a cluster have identical state at the same index. To compare
           running servers, save a snapshot from each with
@@ -52,6 +53,7 @@ internal sealed class StateDiffCommand : FlagCommand
             {
                 using ReadSnapshot snapshot =
                     await SavedState.OpenAsync(arguments[i], PlatformFiles.GetTemporaryDirectory(arguments[i]), context.Cancellation);
+                foreach (string warning in snapshot.Warnings) context.Error.WriteLine($"Warning: {arguments[i]}: {warning}");
                 states[i] = ScratchState.Restore(snapshot.State);
             }
             catch (Exception damage) when (damage is InvalidDataException or SnapshotFileException)

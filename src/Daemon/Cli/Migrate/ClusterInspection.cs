@@ -6,7 +6,7 @@ using Consul.Fast.Storage.State.Downgrade;
 
 namespace Consul.Fast.Daemon.Cli.Migrate;
 
-/// <summary>What a snapshot shows to stop working. The state is streamed, so that a running server's host needs no spare memory.</summary>
+/// <summary>What a snapshot shows to stop working. A running server's state is streamed, so its host needs no spare memory.</summary>
 /// <param name="Problem">Why the cluster must not move; null if it may.</param>
 internal sealed record ClusterInspection(SnapshotCompatibility Compatibility, string? Problem, IReadOnlyList<string> Notes)
 {
@@ -16,7 +16,7 @@ internal sealed record ClusterInspection(SnapshotCompatibility Compatibility, st
     public static ClusterInspection None => new(new(), Problem: null, Notes: []);
 
     /// <param name="isDataDirectory">
-    /// Whether to read a server's latest Raft snapshot, which may be outdated or missing, instead of a file that the user has named.
+    /// Whether to read a server's Raft data, which may be outdated or missing, instead of a file that the user has named.
     /// </param>
     public static async Task<ClusterInspection> ReadAsync(string path, bool isDataDirectory, CancellationToken cancellation)
     {
@@ -26,8 +26,8 @@ internal sealed record ClusterInspection(SnapshotCompatibility Compatibility, st
             var compatibility = new SnapshotCompatibility();
             await using var state = new DowngradedState(snapshot.State, observer: compatibility.Observe);
             await state.CopyToAsync(Stream.Null, cancellation);
-            List<string> notes = [.. state.Warnings, .. compatibility.Warnings, .. compatibility.Notes];
-            if (isDataDirectory) notes.Add($"is taken from the server's latest Raft snapshot; to include later changes, {Hint}");
+            List<string> notes = [.. snapshot.Warnings, .. state.Warnings, .. compatibility.Warnings, .. compatibility.Notes];
+            if (isDataDirectory) notes.Add($"is taken from this server's Raft data; to include later changes, {Hint}");
             else if (notes.Count == 0 && compatibility.Error is null) notes.Add($"nothing in {path} will stop working");
             return new(compatibility, compatibility.Error, notes);
         }

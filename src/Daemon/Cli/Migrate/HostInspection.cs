@@ -10,14 +10,15 @@ using Consul.Fast.Daemon.Pki.Mesh;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Gossip.Wire.Security;
 using Consul.Fast.Net.GoCompat;
-using Consul.Fast.Storage.Log;
+using Consul.Fast.Storage.Import;
 using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Cli.Migrate;
 
 /// <summary>Decides whether Consul.Fast can take over a Consul agent's configuration and data. The results contain no secrets.</summary>
-internal sealed class HostInspection
+/// <param name="import">Null if there is no Raft data of Consul, or the user has chosen a route without the import.</param>
+internal sealed class HostInspection(ImportRehearsal? import = null)
 {
     private const string Ok = "ok";
     private const string Note = "note";
@@ -36,11 +37,13 @@ internal sealed class HostInspection
 
     public int Problems => _rows.Count(static row => row[0] == Problem);
 
-    /// <summary>Whether the data directory has Consul's Raft data, which Consul.Fast cannot open.</summary>
+    /// <summary>Whether the data directory has Consul's Raft data, and the server does not start on it.</summary>
     public bool HasRaftData { get; private set; }
 
     /// <summary>Whether the host is known to be a server of Consul 1.11 or later, which cannot be replaced while the others run.</summary>
     public bool NeedsSnapshot { get; private set; }
+
+    private bool KeepsDirectory => import?.Outcome == ImportOutcome.Starts;
 
     /// <summary>Loads the configuration as an agent would. Returns null if it cannot be loaded.</summary>
     public AgentConfig? InspectConfig(ConfigInput input)
@@ -77,9 +80,9 @@ internal sealed class HostInspection
         Add(Ok, "registrations", $"registered through the API: services {data.CountFiles("services")}, checks {data.CountFiles("checks")}");
         if (data.CountFiles("checks") > 0 || config is { CheckDefinitions.Count: > 0 } or { ServiceDefinitions.Count: > 0 })
             Add(Note, "checks", "after the restart, a check without an initial status is critical until it has run or been updated");
-        HasRaftData = ForeignData.Find(Path.Combine(data.Root, "raft")) is not null;
-        if (!HasRaftData) return;
-        Add(Note, "Raft data", "is not carried over: the server needs a new data directory, which other servers or a snapshot fill");
+        HasRaftData = !KeepsDirectory && DataLayout.HasConsulData(data.Root);
+        if (import is not null) Add(KeepsDirectory ? Ok : import.Outcome == ImportOutcome.Fails ? Problem : Note, "Raft data", import.Text);
+        else if (HasRaftData) Add(Note, "Raft data", "is not carried over: other servers or a snapshot fill the new data directory");
     }
 
     /// <summary>Reports what will stop working, and how a server moves. Call after <see cref="InspectData"/>.</summary>
@@ -89,6 +92,7 @@ internal sealed class HostInspection
         const string Topic = "cluster state";
         if (state.Problem is { } problem) Add(Problem, Topic, problem);
         foreach (string note in state.Notes) Add(Note, Topic, note);
+        if (KeepsDirectory && config is not null) InspectDisabledFeatures(config, state.Compatibility);
         if (!HasRaftData) return;
         NeedsSnapshot = data.HasServerMetadata || state.Compatibility.IsFromNewerConsul;
         if (NeedsSnapshot)
@@ -103,6 +107,12 @@ internal sealed class HostInspection
             Add(Note, "membership", "the server has not left its cluster; stop it with \"consul leave\" before the move, "
                 + "unless it runs Consul 1.11 or later, which moves by snapshot");
         }
+    }
+
+    private void InspectDisabledFeatures(AgentConfig config, SnapshotCompatibility state)
+    {
+        if (state.UsesMesh && !config.Connect.Enabled) Add(Note, "service mesh", SnapshotCompatibility.MeshDisabled);
+        if (state.UsesPeering && !config.Connect.PeeringEnabled) Add(Note, "peering", SnapshotCompatibility.PeeringDisabled);
     }
 
     /// <summary>Consul 1.14 and later enable the mesh by default, so their files need not mention it.</summary>
@@ -133,11 +143,11 @@ internal sealed class HostInspection
             Add(errors.Length == list.Count ? Problem : Note, Topic, $"{pool} has an unusable cloud auto-join entry: {errors[0]}");
         }
 
-        if (!config.Server.Enabled) return;
+        if (!config.Server.Enabled || KeepsDirectory) return;
         if (config.Server.Bootstrap && addresses.Length > 0)
             Add(Problem, Topic, StrayBootstrap);
         else if (config.Server.Bootstrap)
-            Add(Note, Topic, "this server bootstraps alone: move its state with \"consul snapshot save\" and \"snapshot restore\"");
+            Add(Note, Topic, "this server bootstraps alone: only its own data directory, which it imports, has all of its writes");
         else if (addresses.Length == 0)
             Add(Note, Topic, "retry_join is not set; with a new data directory, the server must be told where the others are");
     }

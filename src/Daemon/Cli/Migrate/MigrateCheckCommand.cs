@@ -3,6 +3,7 @@ using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Daemon.Config.Sources;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Storage.Import;
 
 namespace Consul.Fast.Daemon.Cli.Migrate;
 
@@ -26,7 +27,7 @@ internal sealed class MigrateCheckCommand : FlagCommand
         _hcl = Flags.Strings("hcl", "A `setting` that Consul gets from its command line, such as server=true. May be repeated.");
         _dataDirectory = Flags.String("data-dir", "Consul's data `directory`. Defaults to data_dir in the configuration.");
         _snapshot = Flags.String("snapshot", "A snapshot `file` of the cluster, in which to look for features that will stop working. "
-            + "Defaults to a server's latest Raft snapshot.");
+            + "Defaults to a server's Raft data.");
         _copyTo = Flags.String("copy-to", "A new data `directory` that receives the node ID, the persisted tokens, the gossip "
             + "keyrings, and the services and checks registered through the API. Stop Consul first.");
     }
@@ -44,8 +45,9 @@ internal sealed class MigrateCheckCommand : FlagCommand
 
               $ consul-fast migrate check
 
-          A client agent can keep its data directory. A server needs a new one. After
-          stopping Consul and "mv /opt/consul /opt/consul.old":
+          On a stopped server, it rehearses the import of Consul's Raft data, with which
+          the server keeps its data directory, as a client agent does. To move a server
+          to a new directory instead, run this after "mv /opt/consul /opt/consul.old":
 
               $ consul-fast migrate check -data-dir=/opt/consul.old \
                   -copy-to=/opt/consul
@@ -73,16 +75,21 @@ internal sealed class MigrateCheckCommand : FlagCommand
             return context.Fail($"Unexpected argument {GoText.Quote(arguments[0])}. Name directories with -config-dir and -data-dir.");
         if (_copyTo is { IsSet: true, Value: "" }) return context.Fail("-copy-to must not be empty.");
         if (_snapshot is { IsSet: true, Value: "" }) return context.Fail("-snapshot must not be empty.");
-        var inspection = new HostInspection();
-        AgentConfig? config = FindConfig() is { } input ? inspection.InspectConfig(input) : null;
+        ConfigInput? input = FindConfig();
+        // The defaults depend on the route, and the route on the data directory, which the configuration names.
+        AgentConfig? config = input is null ? null : new HostInspection().InspectConfig(input);
         string directory = _dataDirectory.Value.Length > 0 ? _dataDirectory.Value : config?.Node.DataDir ?? "";
         ConsulData? data = directory.Length > 0 ? ConsulData.Read(directory) : null;
+        ImportRehearsal? import = data is not null && !_copyTo.IsSet && !_snapshot.IsSet && DataLayout.HasConsulData(directory)
+            ? ImportRehearsal.Run(directory, config, context.Cancellation) : null;
+        var inspection = new HostInspection(import);
+        if (input is not null) config = inspection.InspectConfig(input with { MayImport = import?.Outcome == ImportOutcome.Starts });
         if (data is not null)
         {
             inspection.InspectData(data, config);
-            ClusterInspection state = _snapshot.IsSet || inspection.HasRaftData
+            ClusterInspection state = _snapshot.IsSet || (inspection.HasRaftData && import?.Outcome != ImportOutcome.Fails)
                 ? await ClusterInspection.ReadAsync(_snapshot.IsSet ? _snapshot.Value : directory, !_snapshot.IsSet, context.Cancellation)
-                : ClusterInspection.None;
+                : import?.State ?? ClusterInspection.None;
             inspection.InspectState(state, data, config);
         }
 

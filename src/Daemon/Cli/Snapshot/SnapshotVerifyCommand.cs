@@ -24,7 +24,8 @@ internal sealed class SnapshotVerifyCommand : FlagCommand
           Restores a snapshot into memory, as a server would, and reports its contents
           and any problems. No agent is contacted and no data is changed. Snapshots from
           Consul servers are supported. FILE may also be a server's data directory, in
-          which case the latest snapshot is used.
+          which case the latest snapshot is used. A stopped Consul server's log is
+          replayed onto it, as in an import.
 
           For a snapshot from Consul, it also names the features that will stop working.
 
@@ -44,7 +45,7 @@ internal sealed class SnapshotVerifyCommand : FlagCommand
             using ReadSnapshot snapshot =
                 await SavedState.OpenAsync(arguments[0], PlatformFiles.GetTemporaryDirectory(arguments[0]), context.Cancellation);
             var compatibility = new SnapshotCompatibility();
-            bool isClean = Report(snapshot.Meta, ScratchState.Restore(snapshot.State, compatibility.Observe), compatibility, context.Out);
+            bool isClean = Report(snapshot, ScratchState.Restore(snapshot.State, compatibility.Observe), compatibility, context.Out);
             if (compatibility.Error is { } error) return context.Fail($"Error verifying snapshot: {error}");
             context.Out.WriteLine(isClean
                 ? "The snapshot is intact and can be restored"
@@ -62,8 +63,9 @@ internal sealed class SnapshotVerifyCommand : FlagCommand
     }
 
     /// <returns>Whether there are no warnings.</returns>
-    private static bool Report(SnapshotMeta meta, ScratchState state, SnapshotCompatibility compatibility, TextWriter output)
+    private static bool Report(ReadSnapshot snapshot, ScratchState state, SnapshotCompatibility compatibility, TextWriter output)
     {
+        SnapshotMeta meta = snapshot.Meta;
         output.WriteLine(SnapshotReport.Block([
             ["ID", meta.Id], ["Size", Text(meta.Size)], ["Index", Text(meta.Index)], ["Term", Text(meta.Term)],
         ]));
@@ -76,9 +78,9 @@ internal sealed class SnapshotVerifyCommand : FlagCommand
         }
 
         if (state.Level is { Level: > 0 } feature) output.WriteLine($"The snapshot has state level {feature.Level}: {feature.Name}");
-        foreach (string note in compatibility.Notes) output.WriteLine($"Note: {note}");
+        foreach (string note in snapshot.Notes.Concat(compatibility.Notes)) output.WriteLine($"Note: {note}");
         IReadOnlyList<string> errors = state.FindErrors(meta.Index);
-        string[] warnings = [.. state.Warnings, .. compatibility.Warnings, .. errors.Take(ShownErrorsMax)];
+        string[] warnings = [.. snapshot.Warnings.Union(state.Warnings), .. compatibility.Warnings, .. errors.Take(ShownErrorsMax)];
         foreach (string warning in warnings) output.WriteLine($"Warning: {warning}");
         if (errors.Count > ShownErrorsMax) output.WriteLine($"Warning: {errors.Count - ShownErrorsMax} more warnings are not shown");
         return warnings.Length == 0;

@@ -2,6 +2,7 @@ using Consul.Fast.Daemon.Config.Definitions;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Config.Sources;
 using Consul.Fast.Daemon.Text;
+using Consul.Fast.Storage.Import;
 
 namespace Consul.Fast.Daemon.Config.Build;
 
@@ -20,6 +21,9 @@ internal sealed class ConfigBuilder
         _environment = environment;
         _devMode = devMode;
     }
+
+    /// <summary>Whether a default may depend on Consul's Raft data in the data directory, or on the record of its import.</summary>
+    public bool MayImport { get; init; }
 
     public IReadOnlyList<string> Warnings => _reader.Warnings;
 
@@ -85,6 +89,10 @@ internal sealed class ConfigBuilder
 
     private ApiVersion ReadApiVersion()
     {
+        // With the usual default, the mesh of a state that was imported from a newer Consul would be off.
+        bool isOpen = MayImport && _merged["api_version"] is null && _merged["server"] is true && !_devMode;
+        if (isOpen && _reader.Text("data_dir") is { Length: > 0 } directory && DataLayout.UsesNewestApi(directory))
+            return ApiVersion.V121;
         string name = _reader.Text("api_version");
         return ApiVersion.Find(name) ?? throw new ConfigException(ApiVersion.DescribeInvalid("api_version", name));
     }

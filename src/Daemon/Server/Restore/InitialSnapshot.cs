@@ -29,8 +29,9 @@ internal sealed class InitialSnapshot : IDisposable
     /// <summary>The entry that pauses the peerings, or none.</summary>
     private readonly SystemMetadataEntry[] _pause = [];
 
+    /// <summary>Restores a state on trial. Blocks, so it must run on <paramref name="files"/>.</summary>
     /// <exception cref="InvalidDataException">The state cannot be restored.</exception>
-    private InitialSnapshot(ReadSnapshot read, WorkQueue files, int? maxStateLevel, bool resumesPeerings)
+    public InitialSnapshot(ReadSnapshot read, WorkQueue files, int? maxStateLevel, bool resumesPeerings)
     {
         (_read, _files) = (read, files);
         var compatibility = new SnapshotCompatibility();
@@ -94,16 +95,22 @@ internal sealed class InitialSnapshot : IDisposable
     /// Stores the state and the initial configuration as one Raft snapshot, so that a crash leaves both or neither. Call before Raft
     /// starts.
     /// </summary>
-    public Task StoreAsync(ServerStorage storage, ClusterConfiguration configuration) => _files.RunAsync(async () =>
+    /// <param name="level">The cluster's state level, unless the content needs a higher one.</param>
+    public Task StoreAsync(ServerStorage storage, ClusterConfiguration configuration, ulong term = First, int level = 0) =>
+        _files.RunAsync(() => WriteAsync(storage, configuration, term, Math.Max(level, Content.Level))).Unwrap();
+
+    public void Dispose() => _read.Dispose();
+
+    private async Task WriteAsync(ServerStorage storage, ClusterConfiguration configuration, ulong term, int level)
     {
-        if (storage.Log.HardState.Term < First)
+        if (storage.Log.HardState.Term < term)
         {
-            storage.Log.SetHardState(new HardState(First, 0, ""));
+            storage.Log.SetHardState(new HardState(term, 0, ""));
             storage.Log.Sync();
         }
 
         using DowngradedState state = OpenState();
-        using var leveled = new StateWithMetadata(state, StateWithMetadata.CreateLevelEntries(() => Content.Level));
+        using var leveled = new StateWithMetadata(state, StateWithMetadata.CreateLevelEntries(() => level));
         using var complete = new StateWithMetadata(leveled,
         [
             // The first leader assigns a new ID.
@@ -113,12 +120,10 @@ internal sealed class InitialSnapshot : IDisposable
             new SystemMetadataEntry(SystemMetadataEntry.LastRestore, "", Index, Index),
             .. _pause,
         ]);
-        await using ISnapshotSink sink = storage.Snapshots.Create(Index, First, configuration, First);
+        await using ISnapshotSink sink = storage.Snapshots.Create(Index, term, configuration, First);
         complete.CopyTo(sink.Stream);
         await sink.CommitAsync();
-    }).Unwrap();
-
-    public void Dispose() => _read.Dispose();
+    }
 
     private DowngradedState OpenState()
     {

@@ -96,6 +96,16 @@ internal sealed partial class LinuxFileCalls : IFileCalls
         return file;
     }
 
+    public SafeFileHandle? TryOpenShared(string path)
+    {
+        const int SharedWithoutBlocking = 1 | 4;
+        int descriptor = Open(path, CloseOnExec, 0);
+        if (descriptor < 0) throw LastError($"open {path}");
+        var file = new SafeFileHandle(descriptor, ownsHandle: true);
+        if (LockFile(file, SharedWithoutBlocking) == 0) return file;
+        using (file) return Marshal.GetLastPInvokeError() == ErrorBusy ? null : throw LastError($"flock {path}");
+    }
+
     public void ChangeOwner(string path, string user, string group)
     {
         if (SetOwner(path, Resolve(user, "/etc/passwd", "user"), Resolve(group, "/etc/group", "group")) != 0)
@@ -159,7 +169,7 @@ internal sealed partial class LinuxFileCalls : IFileCalls
     [LibraryImport("libc", EntryPoint = "fcntl", SetLastError = true)]
     private static partial int Control(SafeHandle file, int command, int argument);
 
-    [LibraryImport("libc", EntryPoint = "flock")]
+    [LibraryImport("libc", EntryPoint = "flock", SetLastError = true)]
     private static partial int LockFile(SafeFileHandle file, int operation);
 
     [LibraryImport("libc", EntryPoint = "chown", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]

@@ -92,6 +92,18 @@ internal sealed class PortableFileCalls : IFileCalls
         }
     }
 
+    public SafeFileHandle? TryOpenShared(string path)
+    {
+        try
+        {
+            return File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.Read);
+        }
+        catch (IOException ex) when (IsLocked(ex))
+        {
+            return null;
+        }
+    }
+
     public void ChangeOwner(string path, string user, string group) =>
         throw new IOException($"chown {path}: the portable platform cannot set a user or group");
 
@@ -107,9 +119,14 @@ internal sealed class PortableFileCalls : IFileCalls
         throw new IOException($"{operation}: {Marshal.GetPInvokeErrorMessage(error)}", error);
     }
 
-    private static FileStream? TryOpenExclusive(string path)
+    private static bool IsLocked(IOException error)
     {
         const int WouldBlockOnLinux = 11, WouldBlockOnBsd = 35, SharingViolationOnWindows = unchecked((int)0x80070020);
+        return error.HResult is WouldBlockOnLinux or WouldBlockOnBsd or SharingViolationOnWindows;
+    }
+
+    private static FileStream? TryOpenExclusive(string path)
+    {
         var options = new FileStreamOptions
         {
             Mode = FileMode.OpenOrCreate,
@@ -121,7 +138,7 @@ internal sealed class PortableFileCalls : IFileCalls
         {
             return new FileStream(path, options.WithMode(PlatformFiles.PrivateFile));
         }
-        catch (IOException ex) when (ex.HResult is WouldBlockOnLinux or WouldBlockOnBsd or SharingViolationOnWindows)
+        catch (IOException ex) when (IsLocked(ex))
         {
             return null;
         }

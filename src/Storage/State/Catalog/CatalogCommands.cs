@@ -90,7 +90,7 @@ internal static class CatalogCommands
     private static string? Register(StateEdit edit, ulong index, string node, HealthCheck check, bool keepIndexes)
     {
         // A stored check keeps the spelling that it was registered with, so a snapshot may have it in another case than its node.
-        if (keepIndexes ? !RowKey.IsSameName(check.Node, node) : check.Node != node)
+        if (keepIndexes ? !RowKey.IsSameName(check.Node, node) : !NodeWriter.IsSameName(edit, check.Node, node))
             return $"check node {GoText.Quote(check.Node)} does not match node {GoText.Quote(node)}";
         return CheckWriter.Ensure(edit, index, check, keepIndexes) is { } error
             ? $"failed inserting check: {error} on node {GoText.Quote(check.Node)}"

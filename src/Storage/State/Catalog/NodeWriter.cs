@@ -19,6 +19,10 @@ internal static class NodeWriter
 
     public static bool Exists(StateEdit edit, string name) => Find(edit, name) is not null;
 
+    /// <summary>Returns whether a command treats two node names as equal.</summary>
+    public static bool IsSameName(StateEdit edit, string name, string other) =>
+        edit.Rules.IgnoresNodeNameCase ? RowKey.IsSameName(name, other) : name == other;
+
     /// <summary>Finds a node by ID; returns an error if the ID is malformed.</summary>
     public static (Node? Node, string? Error) FindById(StateEdit edit, string id)
     {
@@ -43,7 +47,7 @@ internal static class NodeWriter
                 if (NameConflict(edit, node, ignoreNodesWithoutId: true) is { } conflict)
                     return $"Error while renaming Node ID: {GoText.Quote(node.Id)}: {conflict}";
             }
-            else if (existing.Name != node.Name)
+            else if (!IsSameName(edit, existing.Name, node.Name))
             {
                 if (NameConflict(edit, node, ignoreNodesWithoutId: false) is { } conflict)
                     return $"Error while renaming Node ID: {GoText.Quote(node.Id)} ({node.Address}): {conflict}";
@@ -52,7 +56,7 @@ internal static class NodeWriter
         }
 
         existing ??= Find(edit, node.Name);
-        if (existing is not null && RecordEquality.Same(existing, node)) return null;
+        if (existing is not null && RecordEquality.Same(existing, Respell(edit, node, existing.Name))) return null;
         if (!keepIndexes) node = node with { CreateIndex = existing?.CreateIndex ?? index, ModifyIndex = index };
         else if (node.CreateIndex == 0) node = node with { CreateIndex = index, ModifyIndex = index };
         Insert(edit, node);
@@ -108,6 +112,9 @@ internal static class NodeWriter
         if (CheckWriter.Find(edit, holder.Name, SerfCheckId) is not { } serf || serf.Status == CheckStatus.Critical) return null;
         return $"Node name {node.Name} is reserved by node {holder.Id} with name {holder.Name} ({holder.Address})";
     }
+
+    private static Node Respell(StateEdit edit, Node node, string name) =>
+        node.Name != name && IsSameName(edit, node.Name, name) ? node with { Name = name } : node;
 
     private static void Insert(StateEdit edit, Node node)
     {

@@ -34,7 +34,8 @@ internal static class TxnCommands
 
     /// <summary>A Consul 1.10 leader logs a verb that it does not know, and its state machine then rejects the transaction.</summary>
     private static string? CheckLevel(StateEdit edit, TxnOp op) =>
-        op.Kv is { Verb: KvsOp.GetOrEmpty } kv && SystemMetadataCommands.GetLevel(edit) < TxnRequest.GetOrEmptyFeature.Level
+        op.Kv is { Verb: KvsOp.GetOrEmpty } kv && !edit.Rules.AllowsGetOrEmpty
+        && SystemMetadataCommands.GetLevel(edit) < TxnRequest.GetOrEmptyFeature.Level
             ? TxnKv.FormatUnknownVerb(kv.Verb) : null;
 
     private static string? Apply(StateEdit edit, ulong index, TxnOp op, List<TxnResult> results) => op switch

@@ -126,8 +126,17 @@ internal static class VirtualIpPool
     {
         if (edit.Get(Assigned, key) is not { } row) return;
         edit.Remove(Assigned, key);
+        if (edit.Rules.ReusesLastVirtualIp) RemoveReleased(edit);
         edit.Set(Free, BigEndian(Decode(row.Offset)), new FreeVirtualIp(row.Offset, IsCounter: false));
         edit.RaiseIndex(IndexNames.VirtualIps, index);
+    }
+
+    private static void RemoveReleased(StateEdit edit)
+    {
+        foreach (ByteMapEntry<FreeVirtualIp> row in edit.Rows(Free).Freeze().All())
+        {
+            if (!row.Value.IsCounter) edit.Remove(Free, row.Key.ToArray());
+        }
     }
 
     private static void Store(StateEdit edit, ulong index, byte[] key, ServiceVirtualIp row)

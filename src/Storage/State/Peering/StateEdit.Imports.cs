@@ -29,7 +29,7 @@ internal sealed partial class StateEdit
         {
             MergeImport();
             ImportedCatalog catalog = Get(ImportedCatalog.Table, RowKey.FromName(peer)) ?? ImportedCatalog.CreateEmpty(peer);
-            edit = new StateEdit(catalog.Tables) { PeerName = catalog.Peer, Local = this };
+            edit = new StateEdit(catalog.Tables) { PeerName = catalog.Peer, Local = this, Rules = Rules };
             _import = (catalog, edit);
         }
 

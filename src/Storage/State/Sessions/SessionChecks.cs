@@ -20,11 +20,19 @@ internal static class SessionChecks
         if (check.FollowsSession) edit.Remove(s_table, GetKey(check));
     }
 
-    public static bool Follows(HealthCheck check, Session session) => check.FollowsSession && check.Definition.SessionName == session.Name;
+    /// <summary>Returns whether a new session may be tied to a critical check. Its own check is critical until it exists.</summary>
+    public static bool MayBeCritical(StateEdit edit, HealthCheck check, Session session) =>
+        edit.Rules.HasConsulSessionChecks ? check.Type == HealthCheck.SessionType : Follows(check, session);
 
     /// <summary>Sets the checks that follow a session, after it was added or removed. They pass while any session has that name.</summary>
     public static void Update(StateEdit edit, ulong index, Session session)
     {
+        if (edit.Rules.HasConsulSessionChecks)
+        {
+            UpdateAsConsul(edit, index, session);
+            return;
+        }
+
         if (session.Name.Length == 0 || edit.Rows(s_table).Count == 0) return;
         byte[] node = RowKey.GetScope(session.Node);
         var ids = new List<string>();
@@ -42,6 +50,24 @@ internal static class SessionChecks
             _ = CheckWriter.Ensure(edit, index, updated, keepIndexes: false);
         }
     }
+
+    /// <summary>Consul considers only the session that was added or removed, and does not raise a check's modify index.</summary>
+    private static void UpdateAsConsul(StateEdit edit, ulong index, Session session)
+    {
+        bool exists = SessionWriter.Find(edit, session.Id) is not null;
+        foreach (HealthCheck check in CheckWriter.OnNode(edit, session.Node))
+        {
+            if (check.Type != HealthCheck.SessionType || check.Definition.SessionName != session.Name) continue;
+            HealthCheck updated = check with
+            {
+                Status = exists ? CheckStatus.Passing : CheckStatus.Critical,
+                Output = $"Session '{session.Id}' {(exists ? "in force" : "is invalid")}",
+            };
+            _ = CheckWriter.Ensure(edit, index, updated, keepIndexes: true);
+        }
+    }
+
+    private static bool Follows(HealthCheck check, Session session) => check.FollowsSession && check.Definition.SessionName == session.Name;
 
     private static bool HasSession(StateEdit edit, byte[] node, string name)
     {

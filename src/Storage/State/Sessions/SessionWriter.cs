@@ -28,8 +28,7 @@ internal static class SessionWriter
         foreach (string id in CheckIds(session))
         {
             if (CheckWriter.Find(edit, session.Node, id) is not { } check) return $"Missing check '{id}' registration";
-            // A check that follows this session is critical until the session exists.
-            if (check.Status == CheckStatus.Critical && !SessionChecks.Follows(check, session))
+            if (check.Status == CheckStatus.Critical && !SessionChecks.MayBeCritical(edit, check, session))
                 return $"Check '{id}' is in critical state";
         }
 
@@ -89,7 +88,8 @@ internal static class SessionWriter
     {
         if (Find(edit, id) is not { } session) return false;
         RemoveRow(edit, index, session);
-        SessionChecks.Update(edit, index, session);
+        // Consul's verb leaves the checks alone.
+        if (!edit.Rules.HasConsulSessionChecks) SessionChecks.Update(edit, index, session);
         return true;
     }
 
