@@ -59,9 +59,15 @@ internal static class ImportCheck
         return (configured.Length > 0 || !File.Exists(file) ? configured : File.ReadAllText(file).Trim()).ToLowerInvariant();
     });
 
-    /// <summary>Returns why a server cannot import on its own, as the rest of a sentence about the data, or null if it can.</summary>
-    public static string? CheckVoters(ClusterConfiguration servers, string nodeId) => ListVoters(servers) is [var voter] && voter == nodeId
-        ? null : $"can be imported only by a cluster's only voter, but the voters are [{string.Join(", ", ListVoters(servers))}]";
+    /// <summary>Returns why a server could never take part in an import, as the rest of a sentence about the data, or null.</summary>
+    /// <param name="nodeId">See <see cref="FindNodeId"/>.</param>
+    public static string? CheckVoters(ClusterConfiguration servers, string nodeId) =>
+        ListVoters(servers).Length == 0
+            ? "cannot be imported, because the server has never been in a cluster; move the raft directory out of data_dir"
+        : nodeId.Length == 0
+            ? "cannot be imported without the server's node ID; put the file node-id back, or set node_id. "
+                + $"The voters are [{string.Join(", ", ListVoters(servers))}]"
+        : null;
 
     /// <exception cref="ConfigException">The state's content needs a higher level than the server allows.</exception>
     public static void CheckLevel(string directory, StateFeature content, int? maxStateLevel)

@@ -125,6 +125,9 @@ internal sealed record ServerTags
     /// <summary>The checksum of the snapshot that the server was started to restore; empty if it had Raft data or no snapshot.</summary>
     public string RestoreChecksum { get; init; } = "";
 
+    /// <summary>Null unless the server has started on a Consul server's data directory.</summary>
+    public ImportTag? Import { get; init; }
+
     /// <summary>When the server last ran; null unless it has been stopped for a long time and has had no leader since.</summary>
     public DateTimeOffset? LastSeen { get; init; }
 
@@ -176,6 +179,7 @@ internal sealed record ServerTags
             KnowsIntentionEntries = Has(member, "ft_si"),
             KnowsFederationStates = Has(member, "ft_fs"),
             RestoreChecksum = member.Tag(RestoreTag),
+            Import = ImportTag.Parse(member.Tag(ImportTag.Key)),
             LastSeen = uint.TryParse(member.Tag(LastSeenTag), CultureInfo.InvariantCulture, out uint seen)
                 ? DateTimeOffset.FromUnixTimeSeconds(seen) : null,
         };

@@ -45,6 +45,10 @@ internal sealed class Bootstrapper(
         Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
     private readonly BackgroundTask _task = new("cluster bootstrap", time, logger);
 
+    /// <summary>Returns whether a server stands for data that a new, empty cluster must not replace while that server is alive.</summary>
+    public static bool IsBlockedBy(ServerTags server) =>
+        NewerConsul.Check(server) is not null || (server.Import is not null && server.Cluster.Length == 0);
+
     /// <summary>Starts the bootstrap loop, beginning with the pool's current members.</summary>
     /// <param name="firstJoin">See <see cref="ClusterJoin.FirstLanAttempt"/>; null if there is nothing to join.</param>
     public void Start(Task? firstJoin = null) => _task.Start([stop => RunAsync(firstJoin ?? Task.CompletedTask, stop)]);
@@ -107,7 +111,7 @@ internal sealed class Bootstrapper(
 
     private bool HasExpectedVoters(List<ServerTags> servers) => servers.Count(static server => !server.ReadReplica) >= settings.Expect;
 
-    /// <summary>Returns the servers in the pool, or null if one of them has conflicting settings or is a newer Consul server.</summary>
+    /// <summary>Returns the servers in the pool, or null if one of them has conflicting settings or blocks a new cluster.</summary>
     private List<ServerTags>? Candidates()
     {
         var servers = new List<ServerTags>();
@@ -121,7 +125,7 @@ internal sealed class Bootstrapper(
             }
 
             // While that server is alive, a new cluster would compete with its cluster for the clients.
-            if (NewerConsul.Check(server) is not null)
+            if (IsBlockedBy(server))
             {
                 if (member.Status == MemberStatus.Alive) return null;
                 continue;

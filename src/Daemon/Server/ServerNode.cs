@@ -17,6 +17,7 @@ using Consul.Fast.Daemon.Server.Enrollment;
 using Consul.Fast.Daemon.Server.Federation;
 using Consul.Fast.Daemon.Server.Forwarding;
 using Consul.Fast.Daemon.Server.Grpc;
+using Consul.Fast.Daemon.Server.Import;
 using Consul.Fast.Daemon.Server.Intentions;
 using Consul.Fast.Daemon.Server.Leader;
 using Consul.Fast.Daemon.Server.Peering;
@@ -70,6 +71,7 @@ internal sealed class ServerNode : IAgentRole
     private readonly DiskGauges _diskGauges;
     private readonly LeaveSequence _leave;
     private readonly Bootstrapper? _bootstrapper;
+    private readonly ClusterImport _import;
     private DeferredBootstrap? _deferred;
     private IgnoredRestore? _ignoredRestore;
     private ITimer? _clockSampling;
@@ -127,7 +129,7 @@ internal sealed class ServerNode : IAgentRole
         _gauges = new ServerGauges(server, leadership.Sessions, lan, raft.Storage.Log, metrics);
         _diskGauges = new DiskGauges(config.Node.DevMode ? "" : config.Node.DataDir, metrics, time);
         _leave = new LeaveSequence(raft.Node, network.Servers, server.Readiness, config.Node.Id, time, server.Logger);
-        _bootstrapper = CreateBootstrapper(server);
+        (_bootstrapper, _import) = (CreateBootstrapper(server), new ClusterImport(server));
     }
 
     /// <summary>Raised with the cluster's state level once client agents depend on it: at startup, and when it rises.</summary>
@@ -198,17 +200,14 @@ internal sealed class ServerNode : IAgentRole
         _leadership.Loop.Elected += pools.AnnounceLeader;
         LevelReached += pools.AnnounceLevel;
         _leadership.Absence.AnnounceIn(pools);
+        _import.AnnounceIn(pools);
     }
 
     /// <summary>Imports Consul's data or verifies the snapshot of <c>-restore</c>, if necessary, and then opens the RPC port.</summary>
     public async Task<(int RpcPort, string RestoreChecksum)> ListenAsync(CancellationToken cancellation)
     {
-        using (ConsulImport? import = await ConsulImport.OpenAsync(Config, Raft.Storage, Logger, cancellation))
-        {
-            if (import is not null) await import.StoreAloneAsync();
-        }
-
-        _deferred = await DeferredBootstrap.CreateAsync(_server, cancellation);
+        await _import.OpenAsync(cancellation);
+        if (!_import.StartsRaft) _deferred = await DeferredBootstrap.CreateAsync(_server, cancellation);
         return (_port.Start(_server.Agent.Network), _deferred?.Checksum ?? "");
     }
 
@@ -225,13 +224,14 @@ internal sealed class ServerNode : IAgentRole
         _clockSampling = _server.Retention.StartSampling();
         _coordinates.Start();
         _leadership.ClusterId.Start();
-        if (_deferred is null)
+        if (_deferred is null && !_import.StartsRaft)
         {
             await Raft.Node.StartAsync(RaftSettings.Bootstrap(Config));
             _bootstrapper?.Start(firstJoin);
         }
 
         _deferred?.Start(firstJoin);
+        _import.Start();
         _ignoredRestore = new IgnoredRestore(_server);
         _ignoredRestore.Start();
         _leadership.Guard.Start();
@@ -257,7 +257,7 @@ internal sealed class ServerNode : IAgentRole
             else if (memberEvent.Kind == MemberEventKind.Update) ServerLog.LanServerUpdated(Logger, server.ToString());
             else ServerLog.LanServerRemoved(Logger, server.ToString());
             if (memberEvent.IsPresent) OnServerUpdate(memberEvent.Member, server);
-            else if (NewerConsul.Check(server) is not null) _bootstrapper?.OnServerUpdate();
+            else if (Bootstrapper.IsBlockedBy(server)) _bootstrapper?.OnServerUpdate();
             _leadership.Guard.OnServerEvent();
         }
 
@@ -274,7 +274,7 @@ internal sealed class ServerNode : IAgentRole
     private void OnServerUpdate(Member member, ServerTags server)
     {
         _bootstrapper?.OnServerUpdate();
-        if (NewerConsul.Check(server) is { } incompatible) AdmissionLog.NewerConsulFound(Logger, incompatible);
+        if (!_import.IsWaiting && NewerConsul.Check(server) is { } incompatible) AdmissionLog.NewerConsulFound(Logger, incompatible);
         // "1" means the current ACL system, and "2" the legacy one.
         if (!Config.Acl.Enabled && member.Tag("acls") is ("1" or "2")) ServerLog.AccessNotControlled(Logger, server.ToString());
     }
@@ -365,6 +365,7 @@ internal sealed class ServerNode : IAgentRole
         await _coordinates.DisposeAsync();
         if (_bootstrapper is not null) await _bootstrapper.DisposeAsync();
         if (_deferred is not null) await _deferred.DisposeAsync();
+        await _import.DisposeAsync();
         if (_ignoredRestore is not null) await _ignoredRestore.DisposeAsync();
         await _leadership.Loop.DisposeAsync();
         await _peering.StopAsync();

@@ -21,7 +21,7 @@ internal sealed record ServerRaft(
     public static ServerRaft Create(ServerDependencies agent, ServerStorage storage, ServerNetwork network)
     {
         AgentConfig config = agent.Config;
-        if (storage.IsEmpty) ResetClusterId(agent.Cluster, config, storage);
+        if (storage.IsEmpty || (storage.AwaitsImport && !storage.HasData)) ResetClusterId(agent.Cluster, config, storage);
         ILogger logger = agent.Loggers.CreateLogger("agent.server.raft");
         var node = new Deferred<RaftNode>();
         var recorder = new LevelRecorder(storage, () => node.Value, agent.Time, logger);
@@ -31,10 +31,10 @@ internal sealed record ServerRaft(
             LevelApplying = recorder.Record,
             ReplayEnd = storage.Log.LastIndex,
         };
-        var fence = new ServerFence(agent.Cluster, config.Node.Name);
+        var fence = new ServerFence(agent.Cluster, config.Node.Name, storage.DirectoryName);
         var peers = new RaftPeerPolicy(
             agent.Cluster, fence, () => storage.Level, () => node.Value, network.Servers, network.Probe, agent.Time,
-            isRestored: config.Server.Restore.Length > 0);
+            isRestored: config.Server.Restore.Length > 0 || storage.AwaitsImport);
         var transport = new RaftTransport(new()
         {
             Log = storage.Log,
@@ -78,6 +78,7 @@ internal sealed record ServerRaft(
     private static void ResetClusterId(ClusterIdentity cluster, AgentConfig config, ServerStorage storage)
     {
         cluster.Forget();
+        if (storage.AwaitsImport) return;
         if (RaftSettings.Bootstrap(config) is not null && !DeferredBootstrap.IsNeeded(config, storage)) cluster.Learn(ClusterId.Create());
     }
 }

@@ -35,6 +35,12 @@ internal sealed class ServerStorage : IDisposable
     /// <summary>Whether there is a log entry or a snapshot, even a damaged one. A server that has only voted has no data.</summary>
     public bool HasData => Log.LastIndex > 0 || Snapshots.List().Count > 0 || Snapshots.FindDamage().Count > 0;
 
+    /// <summary>Whether Consul's data was there at the start, but no state of this server. Such a server never bootstraps.</summary>
+    public bool AwaitsImport { get; private init; }
+
+    /// <summary>The name of the Raft directory in the data directory, for messages.</summary>
+    public string DirectoryName => Path.GetFileName(_directory) ?? "raft";
+
     /// <summary>Where snapshots are unpacked. It is on the data volume, so that a snapshot can be as large as the data.</summary>
     public string TemporaryDirectory => _directory ?? Path.GetTempPath();
 
@@ -58,18 +64,7 @@ internal sealed class ServerStorage : IDisposable
     {
         if (!IsOnDisk(config) || ImportCheck.Run(config.Node.DataDir, config.Server.Restore.Length > 0) is not { } servers) return;
         if (ImportCheck.CheckVoters(servers, ImportCheck.FindNodeId(config.Node.DataDir, config.Node.Id)) is not { } obstacle) return;
-        string consul = DataLayout.StandardDirectory(config.Node.DataDir);
-        const string BySnapshot = "Servers of Consul 1.11 and later cannot be replaced one at a time, so migrate them by snapshot: start "
-            + "Consul again, stop all writers, run \"consul snapshot save backup.snap\", stop all Consul servers, and start the new "
-            + "servers with an empty data_dir and -restore=backup.snap";
-        const string InPlace = "If the cluster has other servers, move this directory aside and start with an empty data_dir: "
-            + "the server receives the current state from the leader. Do not restore a snapshot then, because that would roll back "
-            + "the whole cluster. Only if this is the cluster's only server, start Consul again, stop all writers, "
-            + "run \"consul snapshot save backup.snap\", start this server with an empty data_dir, "
-            + "and run \"consul-fast snapshot restore backup.snap\". These steps are for Consul 1.10 and earlier. " + BySnapshot;
-        throw new ConfigException(
-            $"data_dir \"{config.Node.DataDir}\" belongs to a Consul server: {consul} holds its Raft data, which {obstacle}. "
-            + $"Nothing was changed. {(ForeignData.IsOfNewerConsul(config.Node.DataDir, consul) ? BySnapshot : InPlace)}");
+        throw new ConfigException($"data_dir \"{config.Node.DataDir}\" belongs to a Consul server, whose Raft data {obstacle}");
     }
 
     /// <exception cref="IOException">
@@ -87,7 +82,10 @@ internal sealed class ServerStorage : IDisposable
             SnapshotArchive.DeleteLeftovers(directory);
             FasterRaftLog log = FasterRaftLog.Open(directory, loggers.CreateLogger("agent.server.raft.log"));
             var snapshots = new FileSnapshotStore(directory, time, loggers.CreateLogger("agent.server.snapshot"));
-            return new ServerStorage(wrapLog?.Invoke(log) ?? log, snapshots, directory, held);
+            return new ServerStorage(wrapLog?.Invoke(log) ?? log, snapshots, directory, held)
+            {
+                AwaitsImport = DataLayout.GetStage(config.Node.DataDir) is ImportStage.Pending or ImportStage.Following,
+            };
         }
         catch
         {

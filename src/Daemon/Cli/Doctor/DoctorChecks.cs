@@ -47,6 +47,10 @@ internal sealed class DoctorChecks(DoctorClient client, Diagnosis diagnosis, Rem
         {
             MarkUnreachable("the agent cannot reach a server");
         }
+        else if (ImportDiagnosis.TryReport(leader.Error, diagnosis))
+        {
+            MarkUnreachable("not checked until Consul's data is imported");
+        }
         else if (!client.IsLocalDatacenter && leader.Status == 500 && !RpcErrors.IsNoLeader(leader.Error!))
         {
             await _federation.ReportUnreachableAsync(client.Datacenter, leader, isPrimary: false);

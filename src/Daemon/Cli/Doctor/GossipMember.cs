@@ -40,6 +40,9 @@ internal sealed class GossipMember(JsonElement item, bool isWan = false)
     /// <summary>Whether the member is a server that advertises the ID of a formed cluster.</summary>
     public bool HasCluster { get; } = GetTag(item, ServerTags.ClusterTag).Length > 0;
 
+    /// <summary>Whether the member is a server that has started on a Consul server's data directory.</summary>
+    public bool HasImport { get; } = GetTag(item, ImportTag.Key).Length > 0;
+
     /// <summary>The server's <c>bootstrap_expect</c> value; 0 if it has none.</summary>
     public int BootstrapExpect { get; } = int.TryParse(GetTag(item, "expect"), CultureInfo.InvariantCulture, out int expect) ? expect : 0;
 

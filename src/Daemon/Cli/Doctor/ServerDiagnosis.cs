@@ -42,7 +42,7 @@ internal sealed class ServerDiagnosis(DoctorClient client, Diagnosis diagnosis, 
 
     private async Task CheckAsync(SurveyedServer[] servers)
     {
-        ReportFenced(servers);
+        await ReportFencedAsync(servers);
         if (servers.Any(static each => each.InRaft && (each.IsAbandoned || each.FenceReason.Length > 0)))
         {
             // The quorum of an abandoned or stray cluster is meaningless, and must not be repaired.
@@ -80,22 +80,25 @@ internal sealed class ServerDiagnosis(DoctorClient client, Diagnosis diagnosis, 
         return new AutopilotDiagnosis(client, diagnosis, remedies).RunAsync(isCounted);
     }
 
-    private void ReportFenced(SurveyedServer[] servers)
+    private async Task ReportFencedAsync(SurveyedServer[] servers)
     {
-        const string Remedy = "mv DATA_DIR/raft DATA_DIR/raft.old && systemctl start consul-fast";
-        foreach (SurveyedServer server in servers)
+        foreach (SurveyedServer server in servers.Where(static each => each.IsAbandoned || each.FenceReason.Length > 0))
         {
+            if (ImportDiagnosis.TryReport(server.FenceReason, diagnosis)) continue;
+            GossipMember[] members = client.IsLocalDatacenter ? (await client.ListLanAsync()).Members : [];
+            string directory = members.Any(each => each.Id == server.Id && each.HasImport) ? "raft-fast" : "raft";
+            string remedy = $"mv DATA_DIR/{directory} DATA_DIR/{directory}.old && systemctl start consul-fast";
             if (server.IsAbandoned)
             {
                 diagnosis.AddCritical(
                     Areas.Quorum,
                     $"{server.Name} was abandoned by \"operator raft recover\", but is running with its old data. "
                     + "If the recovered cluster is healthy, stop all such servers, and then start each without its Raft log",
-                    Remedy);
+                    remedy);
             }
-            else if (server.FenceReason.Length > 0)
+            else
             {
-                diagnosis.AddCritical(Areas.Quorum, server.FenceReason, Remedy);
+                diagnosis.AddCritical(Areas.Quorum, server.FenceReason, remedy);
             }
         }
     }

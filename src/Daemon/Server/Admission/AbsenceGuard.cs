@@ -76,7 +76,7 @@ internal sealed class AbsenceGuard : IAsyncDisposable
             bool[] results = await Task.WhenAll(_server.Agent.Lan.Members.Servers.Select(each => ExcludesAsync(each, stop)));
             bool isExcluded = results.Contains(true);
             Fence(!isExcluded ? null : "is no longer a member of the running cluster, so it rejects requests; stop it, and only to add "
-                + "it again, move the raft directory out of its data directory and start it");
+                + $"it again, move the {_server.Raft.Storage.DirectoryName} directory out of its data directory and start it");
             if (!isExcluded && _server.Consensus.Status.LeaderAddress.Length > 0) break;
             await Task.Delay(s_interval, _server.Time, stop);
         }

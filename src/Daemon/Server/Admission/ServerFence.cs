@@ -12,13 +12,16 @@ internal sealed class ServerFence
     private readonly Lock _gate = new();
     private readonly ClusterIdentity _cluster;
     private readonly string _node;
+    private readonly string _raftDirectory;
     private string? _establishedServer;
     private string? _absence;
+    private string? _importWait;
     private volatile string? _reason;
 
-    public ServerFence(ClusterIdentity cluster, string node)
+    /// <param name="raftDirectory">See <see cref="ServerStorage.DirectoryName"/>.</param>
+    public ServerFence(ClusterIdentity cluster, string node, string raftDirectory = "raft")
     {
-        (_cluster, _node) = (cluster, node);
+        (_cluster, _node, _raftDirectory) = (cluster, node, raftDirectory);
         cluster.Changed += Refresh;
         cluster.Known.Changed += Refresh;
         Refresh();
@@ -49,6 +52,14 @@ internal sealed class ServerFence
         Refresh();
     }
 
+    /// <summary>Fences this server until Consul's data is imported; see <see cref="Import.ClusterImport"/>.</summary>
+    /// <param name="cause">Continues a sentence that starts with the server's name; null once the server may serve.</param>
+    public void SetImportWait(string? cause)
+    {
+        lock (_gate) _importWait = cause;
+        Refresh();
+    }
+
     private void Refresh()
     {
         bool isRaised;
@@ -67,10 +78,11 @@ internal sealed class ServerFence
         if (_cluster.IsAbandoned)
         {
             return "was abandoned by \"operator raft recover\" and rejects requests; "
-                + "stop it, move the raft directory out of its data directory, and start it again to rejoin the recovered cluster";
+                + $"stop it, move the {_raftDirectory} directory out of its data directory, "
+                + "and start it again to rejoin the recovered cluster";
         }
 
-        return _establishedServer is null ? _absence
+        return _establishedServer is null ? _importWait ?? _absence
             : $"bootstrapped its own cluster, but its gossip pool has an established cluster with server {_establishedServer}, so it "
                 + "rejects requests; stop it, remove bootstrap and bootstrap_expect = 1 from its configuration, "
                 + "and move the raft directory out of its data directory";

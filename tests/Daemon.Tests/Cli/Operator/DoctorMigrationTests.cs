@@ -5,6 +5,8 @@ namespace Consul.Fast.Daemon.Tests.Cli;
 /// <summary>Tests what <c>doctor</c> reports during and after a migration from Consul.</summary>
 public sealed class DoctorMigrationTests
 {
+    private const string Waiting = "server s2 is waiting for the import of Consul's data: Consul is still running on s3";
+
     [Theory]
     [InlineData("1.16.3:abc", 1, "c1", true)]
     [InlineData("1.16.3:abc", 4, "c1", false)]
@@ -25,9 +27,33 @@ public sealed class DoctorMigrationTests
     }
 
     [Fact]
+    public async Task Waiting_server_is_explained_without_a_token()
+    {
+        using StubAgent agent = new StubAgent { Otherwise = (403, "ACL not found") }
+            .Respond("GET /v1/status/leader", $"rpc error making call: No cluster leader: {Waiting}", status: 500);
+        CliRun run = await agent.Run("doctor");
+        Assert.StartsWith($"CRITICAL  quorum: {Waiting}\nUNKNOWN", run.Out, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(Waiting, false)]
+    [InlineData("server s2 is no longer a member", true)]
+    public async Task No_remedy_moves_Consuls_log(string reason, bool hasRemedy)
+    {
+        string fenced = Voter("s2").Replace("\"Version\"", $"\"FenceReason\":\"{reason}\",\"Version\"", StringComparison.Ordinal);
+        using StubAgent agent = CreateAgent(Voter("s1"), fenced)
+            .Respond("GET /v1/agent/members", """[{"Name":"s2","Status":1,"Tags":{"role":"consul","id":"s2","cf_import":"m,2,9,0"}}]""");
+        string report = (await agent.Run("doctor", "-only=quorum")).Out;
+        Assert.StartsWith($"CRITICAL  quorum: {reason}\n", report, StringComparison.Ordinal);
+        Assert.Equal(hasRemedy, report.Contains("$ mv DATA_DIR/raft-fast ", StringComparison.Ordinal));
+        Assert.DoesNotContain("DATA_DIR/raft ", report, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Ignored_restore_is_reported_with_the_command_that_restores()
     {
-        using StubAgent agent = CreateAgent(Voter("s1").Replace("\"Version\"", "\"RestoreIgnored\":true,\"Version\"", StringComparison.Ordinal));
+        using StubAgent agent =
+            CreateAgent(Voter("s1").Replace("\"Version\"", "\"RestoreIgnored\":true,\"Version\"", StringComparison.Ordinal));
         string report = (await agent.Run("doctor", "-only=backups")).Out;
         Assert.StartsWith("WARNING   backups: restore is set on s1, but", report, StringComparison.Ordinal);
         Assert.Matches(@"\$ consul-fast snapshot restore .*FILE", report);
