@@ -67,7 +67,7 @@ internal sealed class SyncFaults
         from folder in (System.Environment.GetEnvironmentVariable("PATH") ?? "").Split(':')
         select Path.Combine(folder, name)).FirstOrDefault(File.Exists);
 
-    private static readonly Lazy<string> s_library = new(Compile);
+    private static readonly Lazy<string> s_library = new(static () => Compile(Source));
 
     /// <summary>A symbolic link whose target is the pattern: it appears atomically, and reading it needs no file descriptor.</summary>
     private readonly string _patternLink;
@@ -113,7 +113,8 @@ internal sealed class SyncFaults
 
     public void Heal() => File.Delete(_patternLink);
 
-    private static string Compile()
+    /// <summary>Compiles a library for <c>LD_PRELOAD</c>, and returns its path.</summary>
+    public static string Compile(string source)
     {
         string library = Path.Combine(Leftovers.NewFolder("sync-faults"), "libsyncfaults.so");
         string[] arguments = ["-shared", "-fPIC", "-o", library, "-xc", "-", "-ldl"];
@@ -122,7 +123,7 @@ internal sealed class SyncFaults
             RedirectStandardInput = true,
             RedirectStandardError = true,
         })!;
-        compiler.StandardInput.Write(Source);
+        compiler.StandardInput.Write(source);
         compiler.StandardInput.Close();
         string errors = compiler.StandardError.ReadToEnd();
         compiler.WaitForExit();

@@ -69,13 +69,19 @@ public static class DataLayout
             isPending = GetStage(dataDirectory) == ImportStage.Pending;
             if (!isPending) return ImportRecord.Read(dataDirectory)?.UsesNewestApi == true;
             using ConsulDirectory consul = ConsulDirectory.Open(standard);
-            if (consul.FindVersion() is { } version) return version >= s_newestApi;
+            return UsesNewestApi(dataDirectory, consul);
         }
         catch (Exception ex) when (ex is InvalidDataException || GoErrors.IsFileError(ex))
         {
             // The start reports this error. Commands that only check the configuration also run while Consul does.
+            return isPending && ForeignData.IsOfNewerConsul(dataDirectory, standard);
         }
+    }
 
-        return isPending && ForeignData.IsOfNewerConsul(dataDirectory, standard);
+    /// <summary>Returns whether Consul's data is from version 1.14 or later.</summary>
+    public static bool UsesNewestApi(string dataDirectory, ConsulDirectory consul)
+    {
+        ArgumentNullException.ThrowIfNull(consul);
+        return consul.FindVersion() is { } version ? version >= s_newestApi : ForeignData.IsOfNewerConsul(dataDirectory, consul.Location);
     }
 }

@@ -2,7 +2,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>A Consul server's data directory is neither treated as empty nor reported as corrupt.</summary>
+/// <summary>Consul's Raft data is never treated as empty, even if it cannot be read.</summary>
 [Trait("Platform", "uses files")]
 public sealed class ForeignDataTests
 {
@@ -11,12 +11,12 @@ public sealed class ForeignDataTests
 
     [Theory]
     [InlineData(Database, Database)]
-    [InlineData(Database, Database, Snapshot, "node-id")]
+    [InlineData("raft/snapshots/2-120-1700000000000/meta.json", Database, Snapshot, "node-id")]
     [InlineData("raft/wal/wal-meta.db", "raft/wal/wal-meta.db")]
     [InlineData(Database, Database, "server_metadata.json")]
-    [InlineData(Snapshot, Snapshot)]
+    [InlineData(Database, Snapshot)]
     // An earlier Consul.Fast version was started on the directory and left its version file.
-    [InlineData(Database, Database, Snapshot, "raft/version")]
+    [InlineData(Database, Database, "raft/version")]
     public async Task Startup_fails_with_migration_instructions(string named, params string[] files)
     {
         string data = Leftovers.NewFolder("foreign");
@@ -30,12 +30,10 @@ public sealed class ForeignDataTests
         string[] before = Describe(data);
         using Agent agent = Agent.Launch(new AgentOptions { DataDir = data });
         Assert.Equal(1, await agent.WaitForExit());
-        Assert.Contains(Path.Combine(data, named.Replace("/wal-meta.db", "", StringComparison.Ordinal)), agent.Output.Text);
+        Assert.Contains(Path.Combine(data, named), agent.Output.Text);
         Assert.Contains("consul snapshot save", agent.Output.Text);
         Assert.Contains("-restore=backup.snap", agent.Output.Text);
-        bool isReplaceable = files is not (["raft/wal/wal-meta.db"] or [_, "server_metadata.json"]);
-        Assert.Equal(isReplaceable, agent.Output.Contains("Do not restore a snapshot then, because that would roll back"));
-        Assert.Equal(isReplaceable, agent.Output.Contains("consul-fast snapshot restore"));
+        Assert.Contains("migrate check -copy-to", agent.Output.Text);
         Assert.Equal(before, Describe(data));
     }
 

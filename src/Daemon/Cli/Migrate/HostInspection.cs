@@ -104,8 +104,8 @@ internal sealed class HostInspection(ImportRehearsal? import = null)
         }
         else if (data.IsMember)
         {
-            Add(Note, "membership", "the server has not left its cluster; stop it with \"consul leave\" before the move, "
-                + "unless it runs Consul 1.11 or later, which moves by snapshot");
+            Add(Note, "membership", "the server has not left its cluster; stop it with \"consul leave\" only if "
+                + "it runs Consul 1.10 or earlier, and moves to a new data directory while the other servers run");
         }
     }
 

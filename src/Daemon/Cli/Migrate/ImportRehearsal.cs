@@ -30,7 +30,7 @@ internal sealed record ImportRehearsal(ImportOutcome Outcome, string Text, Clust
         catch (ConfigException ex)
         {
             return ex.InnerException is DataDirectoryInUseException
-                ? new(ImportOutcome.Skipped, "is in use; to rehearse its import, stop Consul and repeat this command")
+                ? new(ImportOutcome.InUse, "is in use by Consul, so its import was not rehearsed")
                 : new(ImportOutcome.Fails, ex.Message);
         }
     }
@@ -54,7 +54,10 @@ internal enum ImportOutcome
     /// <summary>The server starts on the directory.</summary>
     Starts,
 
-    /// <summary>The import was not tried.</summary>
+    /// <summary>Consul is running.</summary>
+    InUse,
+
+    /// <summary>The server must move by another route.</summary>
     Skipped,
 
     Fails,

@@ -83,7 +83,8 @@ internal sealed class MigrateCheckCommand : FlagCommand
         ImportRehearsal? import = data is not null && !_copyTo.IsSet && !_snapshot.IsSet && DataLayout.HasConsulData(directory)
             ? ImportRehearsal.Run(directory, config, context.Cancellation) : null;
         var inspection = new HostInspection(import);
-        if (input is not null) config = inspection.InspectConfig(input with { MayImport = import?.Outcome == ImportOutcome.Starts });
+        bool mayImport = import is { Outcome: not ImportOutcome.Skipped };
+        if (input is not null) config = inspection.InspectConfig(input with { MayImport = mayImport });
         if (data is not null)
         {
             inspection.InspectData(data, config);
@@ -102,6 +103,7 @@ internal sealed class MigrateCheckCommand : FlagCommand
         }
 
         if (_copyTo.IsSet) Copy(data, context.Out);
+        else if (import?.Outcome == ImportOutcome.InUse) PrintImportSteps(context.Out);
         else if (inspection.HasRaftData) PrintServerSteps(directory, inspection.NeedsSnapshot, context.Out);
         else context.Out.WriteLine("Ready. Stop Consul, and start consul-fast as the same user with the same files.");
         return ExitCode.Success;
@@ -133,6 +135,12 @@ internal sealed class MigrateCheckCommand : FlagCommand
         if (!Environment.IsPrivilegedProcess) return;
         output.WriteLine("The new files belong to root. If the agent runs as Consul's user, run:");
         output.WriteLine(ShellText.Command($"    chown -R --reference={data.Root} {_copyTo.Value}"));
+    }
+
+    private static void PrintImportSteps(TextWriter output)
+    {
+        output.WriteLine("Ready. Stop Consul without letting it leave, and repeat this command to rehearse the import. Then start");
+        output.WriteLine("consul-fast as the same user with the same files. For the other routes, see docs/operate/migrate.md.");
     }
 
     private static void PrintServerSteps(string directory, bool needsSnapshot, TextWriter output)

@@ -32,11 +32,11 @@ internal sealed class ConsulImport : IDisposable
         (_config, _storage, _logger, _consul) = (config, storage, logger, consul);
         ImportLog.Reading(logger, consul.Location, Position.Term, Position.Index, Position.SnapshotIndex);
         Servers = consul.ReadServers();
-        _usesNewestApi = DataLayout.UsesNewestApi(config.Node.DataDir);
         ReadSnapshot state =
             consul.Replay(storage.TemporaryDirectory, applied => ImportLog.Replaying(logger, applied, Position.Index), cancellation);
         try
         {
+            _usesNewestApi = DataLayout.UsesNewestApi(config.Node.DataDir, consul);
             ImportLog.Checking(logger, state.Meta.Size);
             _snapshot = new InitialSnapshot(state, s_files, maxStateLevel: null, resumesPeerings: true);
             ImportCheck.CheckLevel(config.Node.DataDir, _snapshot.Content, config.Server.MaxStateLevel);

@@ -32,7 +32,7 @@ internal sealed class CommandCheck
 
     /// <summary>Returns whether the state machine applies a type of Consul. A later Consul may reuse this product's own types.</summary>
     public static bool IsKnown(CommandType type) =>
-        type <= CommandType.ManualVirtualIps && StateSchema.Commands.Any(command => command.Type == type);
+        type <= CommandType.ManualVirtualIps && Enum.IsDefined(type) && StateSchema.Commands.Any(command => command.Type == type);
 
     /// <returns>The rest of a sentence about the entry, or null if the state machine understands the whole command.</returns>
     public string? FindProblem(CommandType type, ReadOnlySpan<byte> body) => type switch
