@@ -65,8 +65,8 @@ internal sealed class ClusterImport(ServerContext server) : IAsyncDisposable
         }
         else if (_recordedOrigin is { } origin)
         {
-            if (server.Raft.Storage.AwaitsImport) _agreement = new ImportAgreement(Config.Node.Id, origin, configuration: null);
-            else if (server.Raft.Storage.HasData) AnnounceMembership(origin);
+            if (server.Raft.Storage.HasData) AnnounceMembership(origin);
+            else if (server.Raft.Storage.AwaitsImport) _agreement = new ImportAgreement(Config.Node.Id, origin, configuration: null);
         }
 
         if (_agreement is null) return;
