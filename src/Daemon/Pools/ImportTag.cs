@@ -30,6 +30,8 @@ internal readonly record struct ImportTag(ImportRole Role, ConsulPosition Positi
     /// <summary>A part of the error with which a waiting server rejects requests. <c>doctor</c> searches for it.</summary>
     public const string WaitingText = "is waiting for the import of Consul's data";
 
+    public static bool IsWaiting(string error) => error.Contains(WaitingText, StringComparison.Ordinal);
+
     /// <summary>Returns null if the text is not a tag. Later versions may append fields.</summary>
     public static ImportTag? Parse(string text) =>
         text.Split(',') is [[char letter], string term, string index, string snapshot, ..] && Enum.IsDefined((ImportRole)letter)

@@ -12,7 +12,7 @@ internal static class ImportDiagnosis
     public static bool TryReport(string? error, Diagnosis diagnosis)
     {
         const string Start = $"{RpcErrors.NoLeader}: ";
-        if (error?.Contains(ImportTag.WaitingText, StringComparison.Ordinal) != true) return false;
+        if (error is null || !ImportTag.IsWaiting(error)) return false;
         int start = error.IndexOf(Start, StringComparison.Ordinal);
         diagnosis.AddCause(Areas.Quorum, start < 0 ? error : error[(start + Start.Length)..].TrimEnd());
         return true;
