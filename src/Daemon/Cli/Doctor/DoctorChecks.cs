@@ -41,10 +41,15 @@ internal sealed class DoctorChecks(DoctorClient client, Diagnosis diagnosis, Rem
         await _certificates.RunAsync(agent);
         var membership = new MembershipDiagnosis(diagnosis, remedies);
         if (diagnosis.IsSelected(Areas.Membership)) membership.CheckNodeIds((await client.ListLanAsync()).Members);
+        await new OldServerDiagnosis(client, diagnosis).RunAsync();
         bool reachesServer = membership.Run(leader, agent, client.IsLocalDatacenter);
         if (!reachesServer)
         {
             MarkUnreachable("the agent cannot reach a server");
+        }
+        else if (ImportDiagnosis.TryReport(leader.Error, diagnosis))
+        {
+            MarkUnreachable("not checked until Consul's data is imported");
         }
         else if (!client.IsLocalDatacenter && leader.Status == 500 && !RpcErrors.IsNoLeader(leader.Error!))
         {

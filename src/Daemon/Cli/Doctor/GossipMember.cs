@@ -32,8 +32,16 @@ internal sealed class GossipMember(JsonElement item, bool isWan = false)
 
     public bool IsReadReplica => _member.IsReadReplica;
 
+    /// <summary>Whether the member is a Consul server that cannot share a Raft cluster with Consul.Fast.</summary>
+    public bool IsNewerConsulServer =>
+        IsServer && !_member.IsConsulFast && BuildVersion.TryFind(_member.Build, out string version)
+        && BuildVersion.IsAtLeast(version, BuildVersion.FirstWithNewerLog);
+
     /// <summary>Whether the member is a server that advertises the ID of a formed cluster.</summary>
     public bool HasCluster { get; } = GetTag(item, ServerTags.ClusterTag).Length > 0;
+
+    /// <summary>Whether the member is a server that has started on a Consul server's data directory.</summary>
+    public bool HasImport { get; } = GetTag(item, ImportTag.Key).Length > 0;
 
     /// <summary>The server's <c>bootstrap_expect</c> value; 0 if it has none.</summary>
     public int BootstrapExpect { get; } = int.TryParse(GetTag(item, "expect"), CultureInfo.InvariantCulture, out int expect) ? expect : 0;

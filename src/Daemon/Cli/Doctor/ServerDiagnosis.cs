@@ -43,7 +43,7 @@ internal sealed class ServerDiagnosis(DoctorClient client, Diagnosis diagnosis, 
 
     private async Task CheckAsync(SurveyedServer[] servers)
     {
-        ReportFenced(servers);
+        await ReportFencedAsync(servers);
         if (servers.Any(static each => each.InRaft && (each.IsAbandoned || each.FenceReason.Length > 0)))
         {
             // The quorum of an abandoned or stray cluster is meaningless, and must not be repaired.
@@ -51,7 +51,8 @@ internal sealed class ServerDiagnosis(DoctorClient client, Diagnosis diagnosis, 
             return;
         }
 
-        servers = [.. servers.Where(static each => !each.IsAbandoned)];
+        string[] old = await new OldServerDiagnosis(client, diagnosis).FindAsync();
+        servers = [.. servers.Where(each => !each.IsAbandoned && (each.InRaft || !old.Contains(each.Name)))];
         SurveyedServer[] reporting = [.. servers.Where(static each => each.Error.Length == 0)];
         foreach (SurveyedServer server in servers.Where(static each => each.IsReachable && each.Error.Length > 0))
         {
@@ -66,6 +67,7 @@ internal sealed class ServerDiagnosis(DoctorClient client, Diagnosis diagnosis, 
         if (servers.Any(static each => each.IsDisconnected)) diagnosis.MarkImplicated(Areas.Clocks);
         foreach (SurveyedServer server in reporting) Check(server);
         Compare(reporting, isComplete: reporting.Length == servers.Length);
+        ReportIgnoredRestore([.. reporting.Where(static each => each.IsRestoreIgnored).Select(static each => each.Name)]);
         KvStoreDiagnosis.Check(reporting, diagnosis);
         PerformanceDiagnosis.Check(servers, diagnosis);
         StateLevelDiagnosis.Check(servers, diagnosis, remedies);
@@ -80,24 +82,37 @@ internal sealed class ServerDiagnosis(DoctorClient client, Diagnosis diagnosis, 
         return new AutopilotDiagnosis(client, diagnosis, remedies).RunAsync(isCounted);
     }
 
-    private void ReportFenced(SurveyedServer[] servers)
+    private async Task ReportFencedAsync(SurveyedServer[] servers)
     {
-        const string Remedy = "mv DATA_DIR/raft DATA_DIR/raft.old && systemctl start consul-fast";
-        foreach (SurveyedServer server in servers)
+        foreach (SurveyedServer server in servers.Where(static each => each.IsAbandoned || each.FenceReason.Length > 0))
         {
+            if (ImportDiagnosis.TryReport(server.FenceReason, diagnosis)) continue;
+            GossipMember[] members = client.IsLocalDatacenter ? (await client.ListLanAsync()).Members : [];
+            string directory = members.Any(each => each.Id == server.Id && each.HasImport) ? "raft-fast" : "raft";
+            string remedy = $"mv DATA_DIR/{directory} DATA_DIR/{directory}.old && systemctl start consul-fast";
             if (server.IsAbandoned)
             {
                 diagnosis.AddCritical(
                     Areas.Quorum,
                     $"{server.Name} was abandoned by \"operator raft recover\", but is running with its old data. "
                     + "If the recovered cluster is healthy, stop all such servers, and then start each without its Raft log",
-                    Remedy);
+                    remedy);
             }
-            else if (server.FenceReason.Length > 0)
+            else
             {
-                diagnosis.AddCritical(Areas.Quorum, server.FenceReason, Remedy);
+                diagnosis.AddCritical(Areas.Quorum, server.FenceReason, remedy);
             }
         }
+    }
+
+    private void ReportIgnoredRestore(string[] names)
+    {
+        if (names.Length == 0) return;
+        diagnosis.AddWarning(
+            Areas.Backups,
+            $"restore is set on {NameList.Format(names)}, but the cluster first started without it and has never restored a snapshot. "
+            + "Restore the file, which discards every write since that start, or remove the setting",
+            remedies.FormatForDatacenter("snapshot restore", "FILE"));
     }
 
     private void CheckDisk(SurveyedServer server)
