@@ -158,7 +158,8 @@ internal sealed class Agent : IDisposable
 
     /// <summary>Waits until the Serf snapshot lists a member, through which the agent can rejoin after a crash.</summary>
     public Task WaitForSavedMember(Agent member) => Until.True(
-        () => File.ReadLines(Path.Combine(DataDir, "serf", "local.snapshot")).Contains($"alive: {member.Name} {member.LanAddress}"),
+        () => $"alive: {member.Name} {member.LanAddress}" == File.ReadLines(Path.Combine(DataDir, "serf", "local.snapshot"))
+            .LastOrDefault(line => line.Split(' ') is [_, var name, ..] && name == member.Name),
         $"{member.Name} in the Serf snapshot of {Name}");
 
     public void Send(int signal) => Signal.Send(ProcessId, signal);

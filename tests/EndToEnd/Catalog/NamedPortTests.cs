@@ -39,7 +39,8 @@ public sealed class NamedPortTests
     {
         using var cluster = new Cluster();
         Agent server = await cluster.ServerAsync("s1");
-        Agent client = await cluster.JoinedClientAsync("c1", server);
+        // While the server restarts, the client may see it fail and drop it from its Serf snapshot.
+        Agent client = await cluster.JoinedClientAsync("c1", server, $"-retry-join={server.LanAddress}");
         string file = Path.Combine(Leftovers.NewFolder("ports"), "web.hcl");
         await File.WriteAllTextAsync(file, Definition);
         Assert.Equal(0, (await client.Run("services", "register", file)).Exit);
@@ -58,7 +59,6 @@ public sealed class NamedPortTests
         AgentResponse streamed = await client.Api.Get("/v1/health/service/web?index=1");
         Assert.Contains("""{"Name":"Metrics","Port":9090,"Default":false}""", streamed.Text, StringComparison.Ordinal);
 
-        await client.WaitForSavedMember(server);
         foreach (Agent agent in (Agent[])[server, client])
         {
             await agent.KillAsync();
