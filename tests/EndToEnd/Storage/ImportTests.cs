@@ -75,7 +75,8 @@ public sealed class ImportTests
     {
         string data = Extract();
         string[] before = CrashImages.Describe(data);
-        CommandResult check = await CommandResult.Create(["migrate", "check", "-hcl=server=true", "-hcl=bind_addr=\"127.0.0.1\"", $"-data-dir={data}"]);
+        CommandResult check =
+            await CommandResult.Create(["migrate", "check", "-hcl=server=true", "-hcl=bind_addr=\"127.0.0.1\"", $"-data-dir={data}"]);
         Assert.Contains("can be imported, up to its last entry: term 2, index 74", check.Out);
         Assert.Equal((0, false), (check.Exit, check.Out.Contains("-copy-to", StringComparison.Ordinal)));
         CommandResult verify = await CommandResult.Create(["snapshot", "verify", data]);

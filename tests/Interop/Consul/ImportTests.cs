@@ -64,6 +64,7 @@ public sealed class ImportTests : IDisposable
         await UntilMoreWritesAsync();
         await ReplaceAsync(servers[0]);
         await _cluster.UntilLoggedAsync(servers[0], "Consul is still running on s2, s3;");
+        Assert.Contains("Migrate without an outage", servers[0].Output.Text, StringComparison.Ordinal);
         await UntilMoreWritesAsync();
 
         await ReplaceAsync(servers[1]);

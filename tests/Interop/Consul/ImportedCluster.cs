@@ -89,7 +89,7 @@ internal sealed class ImportedCluster : IDisposable
 
     public Task UntilVotersAsync(int count) => UntilAsync(
         async () => await SendAsync(Client, HttpMethod.Get, "/v1/operator/raft/configuration") is { Status: 200 } list
-            && list.Json.GetProperty("Servers").EnumerateArray().Count(static each => each.GetProperty("Voter").GetBoolean()) == count,
+            && CountVoters(list.Json) == count,
         $"{count} voters");
 
     /// <summary>Writes keys and reads the lock through the client agent. A request may fail, but no read may miss the lock.</summary>
@@ -130,6 +130,9 @@ internal sealed class ImportedCluster : IDisposable
     {
         foreach (Agent agent in _agents) agent.Dispose();
     }
+
+    private static int CountVoters(JsonElement configuration) =>
+        configuration.GetProperty("Servers").EnumerateArray().Count(static each => each.GetProperty("Voter").GetBoolean());
 
     private void AssertLock(AgentResponse read) => Assert.Equal(_session, read.Expect(200).Json[0].GetProperty("Session").GetString());
 

@@ -56,11 +56,12 @@ public sealed class ConsulDirectoryTests : IDisposable
     [InlineData("log.jsonl.gz")]
     [InlineData("mesh-log.jsonl.gz")]
     [InlineData("peering-log-east.jsonl.gz")]
-    [InlineData("peering-log-west.jsonl.gz")]
-    public void No_command_of_a_recorded_log_is_unknown(string log)
+    [InlineData("peering-log-west.jsonl.gz", "entry 34 of the log sets the unknown field \"Partition\"")]
+    public void Recorded_logs_are_understood_except_for_Enterprise_fields(string log, string errors = "")
     {
         var replay = new LogReplay(snapshot: null, version: null);
-        Assert.All(RecordedCluster.ReadLog(log).Where(static entry => entry.Type == EntryType.Command), replay.Apply);
+        IEnumerable<LogEntry> commands = RecordedCluster.ReadLog(log).Where(static entry => entry.Type == EntryType.Command);
+        Assert.Equal(errors, string.Concat(commands.Select(entry => Record.Exception(() => replay.Apply(entry))?.Message)));
         Assert.NotEqual(0, replay.Capture().Tables.Nodes.Count);
     }
 
@@ -88,7 +89,8 @@ public sealed class ConsulDirectoryTests : IDisposable
         ConsulRecording.Extract("1.16-restored", _data.Path);
         string latest = Directory.GetDirectories(Path.Combine(Raft, "snapshots"), "2-32-*").Single();
         Directory.Move(latest, latest + ".tmp");
-        Assert.Contains("entry 32 is missing", Assert.Throws<InvalidDataException>(() => Replay().Dispose()).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "entry 32 is missing", Assert.Throws<InvalidDataException>(() => Replay().Dispose()).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -136,7 +138,8 @@ public sealed class ConsulDirectoryTests : IDisposable
     public void Directory_with_a_log_of_its_own_is_never_imported()
     {
         ConsulRecording.Extract("1.16-restored", _data.Path);
-        Assert.Equal((ImportStage.Pending, _data.Sub("raft-fast")), (DataLayout.GetStage(_data.Path), DataLayout.RaftDirectory(_data.Path)));
+        Assert.Equal(
+            (ImportStage.Pending, _data.Sub("raft-fast")), (DataLayout.GetStage(_data.Path), DataLayout.RaftDirectory(_data.Path)));
         Directory.CreateDirectory(Path.Combine(Raft, FasterRaftLog.DirectoryName));
         File.WriteAllText(Path.Combine(Raft, FasterRaftLog.DirectoryName, "0" + SegmentFiles.Suffix), "");
         Assert.Equal((ImportStage.None, Raft), (DataLayout.GetStage(_data.Path), DataLayout.RaftDirectory(_data.Path)));

@@ -36,7 +36,8 @@ public sealed class LogReaderTests
             (random.Next(2) == 0 ? file.AsSpan(cut) : file.AsSpan(lastBatch..cut)).Clear();
             bool isTorn = false;
             Assert.Equal(
-                Describe(batches[..^1].SelectMany(static batch => batch)), Describe(new WalSegment(7, 5, 5, null).Read(file, () => isTorn = true)));
+                Describe(batches[..^1].SelectMany(static batch => batch)),
+                Describe(new WalSegment(7, 5, 5, null).Read(file, () => isTorn = true)));
             Assert.True(isTorn);
             Assert.Throws<InvalidDataException>(() => new WalSegment(7, 5, 5, batches[^1][^1].Index).Read(file, static () => { }).Count());
         }
@@ -95,7 +96,8 @@ public sealed class LogReaderTests
     [Fact]
     public void Flipped_bit_in_a_database_never_silently_drops_an_entry()
     {
-        List<LogEntry> entries = [.. Enumerable.Range(1, 8).Select(static i => new LogEntry((ulong)i, 2, EntryType.Command, "x"u8.ToArray()))];
+        List<LogEntry> entries =
+            [.. Enumerable.Range(1, 8).Select(static i => new LogEntry((ulong)i, 2, EntryType.Command, "x"u8.ToArray()))];
         const int PageSize = 1024, UsedBytes = 180;
         byte[] file = WriteBolt(entries, PageSize, rowsPerPage: 2);
         int rejected = 0;
@@ -104,7 +106,9 @@ public sealed class LogReaderTests
             file[bit / 8] ^= (byte)(1 << (bit % 8));
             try
             {
-                Assert.Equal(entries.Select(static each => each.Index), Open(file).ReadLog(after: 0).Select(static each => each.Index).ToArray());
+                var tail = new TailScan(snapshot: null);
+                _ = tail.ListCommands(Open(file).ReadLog(after: 0)).Count();
+                Assert.Equal(entries[^1].Index, tail.Position.Index);
             }
             catch (InvalidDataException)
             {
@@ -126,11 +130,12 @@ public sealed class LogReaderTests
     }
 
     [Fact]
-    public void Tail_ends_before_an_entry_of_an_earlier_term()
+    public void Term_may_fall_only_directly_behind_the_snapshot()
     {
         var tail = new TailScan(new SnapshotMeta("", Index: 10, Term: 3, ClusterConfiguration.Empty, 1, 0));
-        Assert.Single(tail.ListCommands([Entry(11, 3), Entry(12, 2), Entry(13, 4)]));
-        Assert.Equal((new ConsulPosition(3, 11, 10), (ulong?)12), (tail.Position, tail.StaleIndex));
+        Assert.Empty(tail.ListCommands([Entry(11, 2), Entry(12, 2)]));
+        Assert.Equal((new ConsulPosition(3, 10, 10), (ulong?)11), (tail.Position, tail.StaleIndex));
+        Assert.Throws<InvalidDataException>(() => tail.ListCommands([Entry(11, 3), Entry(12, 2)]).Count());
     }
 
     [Theory]
@@ -138,7 +143,9 @@ public sealed class LogReaderTests
     [InlineData(2, (EntryType)6, "of the Raft type 6")]
     [InlineData(2, EntryType.Configuration, "of the Raft type 5")]
     public void Tail_rejects_a_gap_or_an_unknown_entry(int index, EntryType type, string error) => Assert.Contains(
-        error, Assert.Throws<InvalidDataException>(() => new TailScan(null).ListCommands([Entry(1, 1), Entry((ulong)index, 1, type)]).Count()).Message,
+        error,
+        Assert.Throws<InvalidDataException>(
+            () => new TailScan(null).ListCommands([Entry(1, 1), Entry((ulong)index, 1, type)]).Count()).Message,
         StringComparison.Ordinal);
 
     [Fact]

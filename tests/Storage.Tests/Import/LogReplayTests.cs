@@ -7,7 +7,7 @@ using Consul.Fast.Storage.State;
 
 namespace Consul.Fast.Storage.Tests.Import;
 
-/// <summary>The replay rejects what the state machine would ignore, and follows the rules of the Consul version that wrote the log.</summary>
+/// <summary>The replay rejects what the state machine would ignore, and follows the rules of Consul's version.</summary>
 public sealed class LogReplayTests
 {
     private const string Node = """ "ID":"82161e1c-f6ee-10f4-4995-173320092809","Address":"10.0.0.1" """;
@@ -26,7 +26,8 @@ public sealed class LogReplayTests
     [InlineData(17, """{"Tokens":[{"SecretID":"s","OnlyFrom":"10.0.0.0/8"}]}""", "unknown field \"OnlyFrom\"")]
     [InlineData(21 + 128, """{"Op":"revoke"}""", "unknown operation \"revoke\"")]
     [InlineData(31, """{"Op":"upsert"}""", "lacks a required field")]
-    public void Unknown_content_is_rejected_with_its_entry(int type, string body, string error) => AssertRejected(Encode(type, body), error);
+    public void Unknown_content_is_rejected_with_its_entry(int type, string body, string error) =>
+        AssertRejected(Encode(type, body), error);
 
     [Theory]
     [InlineData("later-kind", """{"Op":"upsert","Entry":{"Name":"a"}}""", "unknown config entry kind \"later-kind\"")]
@@ -59,7 +60,9 @@ public sealed class LogReplayTests
     [InlineData("1.13.9", 0)]
     [InlineData("1.14.0", 1)]
     public void Transaction_with_get_or_empty_depends_on_the_version(string version, int keys) => Assert.Equal(keys, Replay(
-        version, Encode(8, """{"Ops":[{"KV":{"Verb":"get-or-empty","DirEnt":{"Key":"a"}}},{"KV":{"Verb":"set","DirEnt":{"Key":"b"}}}]}""")).Kv.Count);
+        version,
+        Encode(8, """{"Ops":[{"KV":{"Verb":"get-or-empty","DirEnt":{"Key":"a"}}},{"KV":{"Verb":"set","DirEnt":{"Key":"b"}}}]}"""))
+        .Kv.Count);
 
     [Theory]
     [InlineData("1.10.11", 0)]

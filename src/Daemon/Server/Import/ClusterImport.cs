@@ -2,6 +2,7 @@ using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Compatibility;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Daemon.Server.Admission;
 using Consul.Fast.Daemon.Server.Import.Core;
 using Consul.Fast.Daemon.Server.Restore;
 using Consul.Fast.Gossip.Membership;
@@ -142,7 +143,8 @@ internal sealed class ClusterImport(ServerContext server) : IAsyncDisposable
             if (!ServerTags.TryRead(member, out ServerTags tags) || tags.Id == Config.Node.Id) continue;
             bool isAlive = member.Status == MemberStatus.Alive && !Cluster.Known.IsSuperseded(tags.Cluster);
             bool isConsul = !tags.IsConsulFast && tags.Cluster.Length == 0;
-            yield return (tags, new ImportPeer(tags.Id, tags.Name, isAlive, isConsul, tags.Import, tags.Cluster));
+            var peer = new ImportPeer(tags.Id, tags.Name, isAlive, isConsul, tags.Import, tags.Cluster);
+            yield return (tags, peer with { IsCompatibleConsul = isConsul && NewerConsul.Check(tags) is null });
         }
     }
 

@@ -15,21 +15,23 @@ internal sealed class TailScan(SnapshotMeta? snapshot)
     /// <summary>The Raft configuration at <see cref="Position"/>.</summary>
     public ClusterConfiguration Servers { get; private set; } = snapshot?.Configuration ?? ClusterConfiguration.Empty;
 
-    /// <summary>The entry at which the log was cut, because its term is below its predecessor's; null if there is none.</summary>
+    /// <summary>The entry at which the log was cut, because its term is below the snapshot's; null if there is none.</summary>
     public ulong? StaleIndex { get; private set; }
 
     /// <summary>Lists the commands among the entries.</summary>
     /// <param name="entries">The log's entries above the snapshot's index.</param>
-    /// <exception cref="InvalidDataException">The log has a gap, or an entry of an unknown type.</exception>
+    /// <exception cref="InvalidDataException">The log has a gap, a falling term, or an entry of an unknown type.</exception>
     public IEnumerable<LogEntry> ListCommands(IEnumerable<LogEntry> entries)
     {
         foreach (LogEntry entry in entries)
         {
             if (entry.Index != Position.Index + 1)
                 throw new InvalidDataException($"entry {Position.Index + 1} is missing: the log continues with entry {entry.Index}");
-            // A follower that installs a snapshot may retain the entries of a deposed leader behind it.
             if (entry.Term < Position.Term)
             {
+                // A follower that installs a snapshot may retain a deposed leader's entries directly behind it. Elsewhere, terms only rise.
+                if (Position.Index > Position.SnapshotIndex)
+                    throw new InvalidDataException($"the log is damaged: entry {entry.Index} has an earlier term than the entry before it");
                 StaleIndex = entry.Index;
                 yield break;
             }

@@ -92,7 +92,8 @@ public sealed class ServerAdmissionTests : AsyncDisposableTest, IServerProbe
     public async Task Restored_server_does_not_yield_to_the_server_that_it_replaced()
     {
         (_stats, _leader) = (new RaftStats("0", 500, 2), GetAddress(2));
-        var admission = new ServerAdmission(_fixture.Raft, _fixture, _history, this, _fence, TimeProvider.System) { IsRestored = () => true };
+        var admission =
+            new ServerAdmission(_fixture.Raft, _fixture, _history, this, _fence, TimeProvider.System) { IsRestored = () => true };
         Assert.True(ServerTags.TryRead(_fixture.Join(2), out ServerTags old));
         Assert.Contains("stop and disable it", await admission.AdmitAsync(old), StringComparison.Ordinal);
         Assert.Null(_fence.Reason);
@@ -140,7 +141,8 @@ public sealed class ServerAdmissionTests : AsyncDisposableTest, IServerProbe
     public async Task Newer_consul_server_is_neither_added_nor_followed(string build, string tag, bool isAccepted)
     {
         Member member = GetServer(2);
-        member = _fixture.Join(member with { Tags = [.. member.Tags.Where(static each => each.Key != "build"), new("build", build), new(tag, "1")] });
+        member = _fixture.Join(
+            member with { Tags = [.. member.Tags.Where(static each => each.Key != "build"), new("build", build), new(tag, "1")] });
         var servers = new ServerLookup("dc1");
         servers.Refresh(_fixture);
         var policy = new RaftPeerPolicy(_cluster, _fence, () => 0, () => _fixture.Raft, servers, this, TimeProvider.System);

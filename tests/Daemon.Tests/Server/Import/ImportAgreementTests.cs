@@ -30,7 +30,9 @@ public sealed class ImportAgreementTests
         Assert.Contains("missing: s1 (runs without Consul's data), s3 (stopped). ", Wait(empty, stopped).Reason, StringComparison.Ordinal);
         ImportStep.Wait consul =
             Wait(CreatePeer("s1", "c,1,1,0"), CreatePeer("s3", "c,1,1,0"), CreatePeer("s4", "") with { IsConsul = true });
-        Assert.StartsWith("Consul is still running on s4;", consul.Reason, StringComparison.Ordinal);
+        Assert.Equal("Consul is still running on s4; replace every server, with its data directory", consul.Reason);
+        consul = Wait(CreatePeer("s1", "") with { IsConsul = true, IsCompatibleConsul = true });
+        Assert.Contains("Migrate without an outage", consul.Reason, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -14,7 +14,8 @@ internal static class ImportDiagnosis
         const string Start = $"{RpcErrors.NoLeader}: ";
         if (error is null || !ImportTag.IsWaiting(error)) return false;
         int start = error.IndexOf(Start, StringComparison.Ordinal);
-        diagnosis.AddCause(Areas.Quorum, start < 0 ? error : error[(start + Start.Length)..].TrimEnd());
+        // The client puts the response's body in parentheses.
+        diagnosis.AddCause(Areas.Quorum, start < 0 || !error.EndsWith(')') ? error : error[(start + Start.Length)..^1].TrimEnd());
         return true;
     }
 }

@@ -16,6 +16,9 @@ internal sealed class ImportAgreement(string id, ConsulPosition position, Cluste
 {
     private const string IfLost = "If a server is permanently lost, list the others in raft/peers.json on each of them, and restart them";
 
+    private const string WithoutOutage =
+        ". To keep the quorum instead, follow \"Migrate without an outage\" in docs/operate/migrate.md before you stop another server";
+
     private readonly RaftServer[] _voters = [.. configuration?.Servers.Where(static server => server.Suffrage == Suffrage.Voter) ?? []];
 
     private bool IsCandidate => configuration?.IsVoter(id) == true;
@@ -72,10 +75,12 @@ internal sealed class ImportAgreement(string id, ConsulPosition position, Cluste
     private ImportStep Nominate(ImportPeer[] alive, IReadOnlyList<ImportPeer> peers)
     {
         // Clients cannot distinguish two clusters in one pool, and a Consul server's log may still grow.
-        if (ListNames(alive.Where(static peer => peer.IsConsul)) is { Length: > 0 } consul)
+        if (Array.FindAll(alive, static peer => peer.IsConsul) is [_, ..] consul)
         {
+            string other = consul.All(static peer => peer.IsCompatibleConsul) ? WithoutOutage : "";
             return new ImportStep.Wait(
-                WaitCause.ConsulRunning, $"Consul is still running on {consul}; replace every server, with its data directory");
+                WaitCause.ConsulRunning,
+                $"Consul is still running on {ListNames(consul)}; replace every server, with its data directory{other}");
         }
 
         if (alive.FirstOrDefault(static peer => peer.Tag?.Role == ImportRole.Importer) is { } importer)
