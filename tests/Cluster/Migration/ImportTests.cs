@@ -31,8 +31,10 @@ public sealed class ImportTests
 
         await servers[last].StartAsync();
         before = cluster.Elapsed;
+        Task reads = Task.WhenAll(servers.Select(server => ReadUntilServedAsync(cluster, server)));
         await cluster.PutAsync(servers[last], "later", "1");
         Assert.InRange(cluster.Elapsed - before, TimeSpan.Zero, s_election);
+        await reads;
         await AssertImportedAsync(cluster, servers);
         Assert.Equal(2, servers.Count(static server => server.Log.Contains("joining the cluster that imported", StringComparison.Ordinal)));
     });
@@ -118,6 +120,14 @@ public sealed class ImportTests
         "1.21-leave");
 
     private static string ReadId(ClusterAgent server) => File.ReadAllText(Path.Combine(server.DataDirectory, "node-id"));
+
+    /// <summary>A server that still lacks the state may fail a stale read, but must not report that the key is missing.</summary>
+    private static async Task ReadUntilServedAsync(VirtualCluster cluster, ClusterAgent server)
+    {
+        int status = 500;
+        await cluster.UntilAsync(async () => (status = (await server.Api.Get("/v1/kv/after?stale")).Status) != 500, "a stale read");
+        Assert.Equal(200, status);
+    }
 
     private static async Task AssertImportedAsync(VirtualCluster cluster, ClusterAgent[] servers)
     {

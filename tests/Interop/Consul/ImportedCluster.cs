@@ -46,6 +46,8 @@ internal sealed class ImportedCluster : IDisposable
             "a session");
         await PutAsync(Client, $"/v1/kv/lock?acquire={_session}");
         await UntilVotersAsync(servers);
+        // Until a follower of Consul has applied the lock, its stale reads miss it.
+        foreach (Agent server in Servers) await RetryAsync(server, HttpMethod.Get, "/v1/kv/lock?stale");
     }
 
     public static async Task StopAsync(Agent agent, int signal)
