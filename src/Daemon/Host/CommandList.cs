@@ -73,7 +73,8 @@ internal static class CommandList
         new LogoutCommand(),
         new MaintCommand(),
         new MembersCommand(),
-        Group("migrate", "Move from Consul to Consul.Fast", "Checks a host before it moves from Consul, and shows a cluster's progress."),
+        Group("migrate", "Checks and tracks a move from Consul",
+            "Checks a host before it moves from Consul, and shows a cluster's progress."),
         new MigrateCheckCommand(),
         new MigrateStatusCommand(),
         new MonitorCommand(),
@@ -91,7 +92,7 @@ internal static class CommandList
         Group("tls cert", "Issues and renews agent certificates", "Creates certificates signed by a CA."),
         new TlsCertCreateCommand(),
         new TlsCertRenewCommand(),
-        Group("troubleshoot", "Tools for finding connectivity problems", "Finds connectivity problems between hosts."),
+        Group("troubleshoot", "Finds connectivity problems", "Finds connectivity problems between hosts."),
         new TroubleshootPortsCommand(),
         new ValidateCommand(),
         new VersionCommand(),
@@ -141,7 +142,8 @@ internal static class CommandList
 
     private static IReadOnlyList<ICommand> Peering() =>
     [
-        Group("peering", "Create and manage peerings with other clusters", "A peering shares chosen services with an independent cluster."),
+        Group("peering", "Creates and manages peerings with other clusters",
+            "A peering shares chosen services with an independent cluster."),
         new PeeringDeleteCommand(),
         new PeeringEstablishCommand(),
         new PeeringExportedServicesCommand(),
@@ -232,7 +234,7 @@ internal static class CommandList
         new RoleCreateCommand(),
         new RoleUpdateCommand(),
         new AclSetAgentTokenCommand(),
-        Group("acl templated-policy", "Inspect ACL templated policies", "Templated policies are built-in rules for common uses."),
+        Group("acl templated-policy", "Inspects ACL templated policies", "Templated policies are built-in rules for common uses."),
         new TemplatedPolicyListCommand(),
         new TemplatedPolicyPreviewCommand(),
         new TemplatedPolicyReadCommand(),

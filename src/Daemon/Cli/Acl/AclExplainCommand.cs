@@ -30,7 +30,7 @@ internal sealed class AclExplainCommand : ClientCommand
 
     public override string Name => "acl explain";
 
-    public override string Synopsis => "Explain why a token is allowed or denied access";
+    public override string Synopsis => "Explains why a token is allowed or denied access";
 
     protected override string Usage => """
         Usage: consul-fast acl explain [options] RESOURCE:LEVEL [NAME]

@@ -29,7 +29,7 @@ internal sealed class TlsCertRenewCommand : CertificateCommand
 
     public override string Name => "tls cert renew";
 
-    public override string Synopsis => "Renew an existing certificate";
+    public override string Synopsis => "Renews an existing certificate";
 
     protected override int FreeArguments => 1;
 

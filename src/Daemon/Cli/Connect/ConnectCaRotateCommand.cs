@@ -13,7 +13,7 @@ internal sealed class ConnectCaRotateCommand() : ClientCommand(ClientFlagSets.Se
 
     public override string Name => "connect ca rotate";
 
-    public override string Synopsis => "Replace the root certificate of the service mesh";
+    public override string Synopsis => "Replaces the root certificate of the service mesh";
 
     protected override string Usage => """
         Usage: consul-fast connect ca rotate [options]

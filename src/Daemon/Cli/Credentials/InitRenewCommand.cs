@@ -13,7 +13,7 @@ internal sealed class InitRenewCommand : CredentialsCommand
 
     public override string Name => "init renew";
 
-    public override string Synopsis => "Renew the certificates in the cluster's directory";
+    public override string Synopsis => "Renews the certificates in the cluster's directory";
 
     protected override string Usage => """
         Usage: consul-fast init renew [options] [HOST...]

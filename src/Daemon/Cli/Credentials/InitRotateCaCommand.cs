@@ -32,7 +32,7 @@ internal sealed class InitRotateCaCommand : CredentialsCommand
 
     public override string Name => "init rotate-ca";
 
-    public override string Synopsis => "Replace the cluster's CA without downtime";
+    public override string Synopsis => "Replaces the cluster's CA without downtime";
 
     protected override string Usage => """
         Usage: consul-fast init rotate-ca [options]

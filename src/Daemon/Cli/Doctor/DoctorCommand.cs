@@ -30,7 +30,7 @@ internal sealed class DoctorCommand : ClientCommand
 
     public override string Name => "doctor";
 
-    public override string Synopsis => "Diagnose problems in a cluster";
+    public override string Synopsis => "Diagnoses problems in a cluster";
 
     protected override string Usage => """
         Usage: consul-fast doctor [options]

@@ -16,7 +16,7 @@ internal sealed class InitAddCommand : HostFilesCommand
 
     public override string Name => "init add";
 
-    public override string Synopsis => "Create the files and tokens for further hosts";
+    public override string Synopsis => "Creates the files and tokens for further hosts";
 
     protected override string Usage => """
         Usage: consul-fast init add [options] [-server NAME=IP...] [-client NAME=IP...]

@@ -22,7 +22,7 @@ internal sealed class InitCommand : HostFilesCommand
 
     public override string Name => "init";
 
-    public override string Synopsis => "Create the files for a new, secured cluster";
+    public override string Synopsis => "Creates the files for a new, secured cluster";
 
     protected override string Usage => """
         Usage: consul-fast init [options] -server NAME=IP... [-client NAME=IP...]

@@ -18,7 +18,7 @@ internal sealed class InitFederateCommand : HostFilesCommand
 
     public override string Name => "init federate";
 
-    public override string Synopsis => "Create the files and tokens for a secondary datacenter";
+    public override string Synopsis => "Creates the files and tokens for a secondary datacenter";
 
     protected override string Usage => """
         Usage: consul-fast init federate [options] -datacenter=NAME -server NAME=IP...

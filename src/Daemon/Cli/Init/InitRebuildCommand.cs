@@ -26,7 +26,7 @@ internal sealed class InitRebuildCommand : HostFilesCommand
 
     public override string Name => "init rebuild";
 
-    public override string Synopsis => "Create the files to rebuild a lost datacenter from a snapshot";
+    public override string Synopsis => "Creates the files to rebuild a lost datacenter from a snapshot";
 
     protected override string Usage => """
         Usage: consul-fast init rebuild [options] -server NAME=IP... SNAPSHOT

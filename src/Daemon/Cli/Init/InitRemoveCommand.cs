@@ -25,7 +25,7 @@ internal sealed class InitRemoveCommand : ClusterDirectoryCommand
 
     public override string Name => "init remove";
 
-    public override string Synopsis => "Remove a host from the cluster and revoke its tokens";
+    public override string Synopsis => "Removes a host from the cluster and revokes its tokens";
 
     protected override string Usage => """
         Usage: consul-fast init remove [options] NAME

@@ -11,7 +11,7 @@ internal sealed class InitRotateTokenCommand : ClusterDirectoryCommand
 
     public override string Name => "init rotate-token";
 
-    public override string Synopsis => "Replace the cluster's management token";
+    public override string Synopsis => "Replaces the cluster's management token";
 
     protected override string Usage => """
         Usage: consul-fast init rotate-token [options]

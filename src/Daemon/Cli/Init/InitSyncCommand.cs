@@ -20,7 +20,7 @@ internal sealed class InitSyncCommand : ClusterDirectoryCommand
 
     public override string Name => "init sync";
 
-    public override string Synopsis => "Update the cluster's files from the running cluster";
+    public override string Synopsis => "Updates the cluster's files from the running cluster";
 
     protected override string Usage => """
         Usage: consul-fast init sync [options]

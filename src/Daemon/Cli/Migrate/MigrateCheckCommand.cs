@@ -34,7 +34,7 @@ internal sealed class MigrateCheckCommand : FlagCommand
 
     public override string Name => "migrate check";
 
-    public override string Synopsis => "Check that this host can move from Consul, and carry over its identity";
+    public override string Synopsis => "Checks that this host can move from Consul, and copies its identity";
 
     protected override string Usage => """
         Usage: consul-fast migrate check [options]

@@ -15,7 +15,7 @@ internal sealed class MigrateStatusCommand : ClientCommand
 
     public override string Name => "migrate status";
 
-    public override string Synopsis => "List which agents have moved from Consul";
+    public override string Synopsis => "Lists which agents have moved from Consul";
 
     protected override string Usage => """
         Usage: consul-fast migrate status [options]

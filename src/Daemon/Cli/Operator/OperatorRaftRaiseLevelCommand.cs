@@ -7,7 +7,7 @@ internal sealed class OperatorRaftRaiseLevelCommand : OperatorCommand
 {
     public override string Name => "operator raft raise-level";
 
-    public override string Synopsis => "Raise the cluster's state level";
+    public override string Synopsis => "Raises the cluster's state level";
 
     protected override string Usage => """
         Usage: consul-fast operator raft raise-level [options] LEVEL

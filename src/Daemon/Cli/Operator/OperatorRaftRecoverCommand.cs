@@ -16,7 +16,7 @@ internal sealed class OperatorRaftRecoverCommand : OperatorCommand
 
     public override string Name => "operator raft recover";
 
-    public override string Synopsis => "Recover a cluster that has permanently lost quorum";
+    public override string Synopsis => "Recovers a cluster that has permanently lost quorum";
 
     protected override string Usage => """
         Usage: consul-fast operator raft recover [options]

@@ -22,7 +22,7 @@ internal sealed class OperatorTopCommand : OperatorCommand
 
     public override string Name => "operator top";
 
-    public override string Synopsis => "Show the top sources of requests to an agent";
+    public override string Synopsis => "Shows the top sources of requests to an agent";
 
     protected override string Usage => """
         Usage: consul-fast operator top [options]

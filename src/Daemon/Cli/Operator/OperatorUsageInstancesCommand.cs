@@ -20,7 +20,7 @@ internal sealed class OperatorUsageInstancesCommand : OperatorCommand
 
     public override string Name => "operator usage instances";
 
-    public override string Synopsis => "Count services, instances and nodes";
+    public override string Synopsis => "Counts services, instances and nodes";
 
     protected override string Usage => """
         Usage: consul-fast operator usage instances [options]

@@ -20,7 +20,7 @@ internal sealed class PeeringEstablishCommand : PeeringCommand
 
     public override string Name => "peering establish";
 
-    public override string Synopsis => "Establish a peering with a token";
+    public override string Synopsis => "Establishes a peering with a token";
 
     protected override string Usage => """
         Usage: consul-fast peering establish [options] -name=NAME -peering-token=TOKEN

@@ -9,7 +9,7 @@ internal sealed class PeeringExportedServicesCommand() : PeeringCommand(hasName:
 {
     public override string Name => "peering exported-services";
 
-    public override string Synopsis => "List the services exported to a peer";
+    public override string Synopsis => "Lists the services exported to a peer";
 
     protected override string Usage => """
         Usage: consul-fast peering exported-services [options] -name=NAME

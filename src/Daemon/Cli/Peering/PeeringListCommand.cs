@@ -8,7 +8,7 @@ internal sealed class PeeringListCommand() : PeeringCommand(hasName: false, hasF
 {
     public override string Name => "peering list";
 
-    public override string Synopsis => "List the peerings";
+    public override string Synopsis => "Lists the peerings";
 
     protected override string Usage => """
         Usage: consul-fast peering list [options]

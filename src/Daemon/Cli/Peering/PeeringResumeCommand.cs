@@ -7,7 +7,7 @@ internal sealed class PeeringResumeCommand() : PeeringCommand(hasName: true, has
 {
     public override string Name => "peering resume";
 
-    public override string Synopsis => "Resume a peering that a restore has paused";
+    public override string Synopsis => "Resumes a peering that a restore has paused";
 
     protected override string Usage => """
         Usage: consul-fast peering resume [options] -name=NAME

@@ -30,7 +30,7 @@ internal sealed class ServicesExportCommand : ClientCommand
 
     public override string Name => "services export";
 
-    public override string Synopsis => "Export a service to cluster peers";
+    public override string Synopsis => "Exports a service to cluster peers";
 
     protected override string Usage => """
         Usage: consul-fast services export [options] -name=NAME -consumer-peers=PEERS

@@ -22,7 +22,7 @@ internal sealed class ServicesExportedServicesCommand : ClientCommand
 
     public override string Name => "services exported-services";
 
-    public override string Synopsis => "List the exported services and their consumers";
+    public override string Synopsis => "Lists the exported services and their consumers";
 
     protected override string Usage => """
         Usage: consul-fast services exported-services [options]
