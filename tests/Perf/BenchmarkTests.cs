@@ -13,6 +13,8 @@ public sealed class BenchmarkTests
 {
     private const int Warmup = 200;
     private const int Runs = 1_000;
+    private const int QuickWarmup = 10;
+    private const int QuickRuns = 100;
     private const double Tolerance = 1.1;
 
     /// <summary>Allows for a GC of a table's cache, or a buffer resize, during the measurement.</summary>
@@ -37,29 +39,41 @@ public sealed class BenchmarkTests
         object instance = Activator.CreateInstance(benchmarks)!;
         SetSmallest(instance);
         Call<GlobalSetupAttribute>(instance);
-        long bytes = Measure(instance, benchmarks.GetMethod(name)!);
+        bool hasBaseline = Baseline().TryGetValue($"{type}.{name}", out long allowed);
+        double limit = (allowed * Tolerance) + Slack;
+        long bytes = Measure(instance, benchmarks.GetMethod(name)!, limit);
         Call<GlobalCleanupAttribute>(instance);
-        Dictionary<string, long> baseline = Baseline();
-        Assert.True(baseline.TryGetValue($"{type}.{name}", out long allowed), $"perf/baselines has no entry {type}.{name}; it measures {bytes}");
-        Assert.True(bytes <= (allowed * Tolerance) + Slack, $"{type}.{name} allocates {bytes} bytes, allowed are {allowed}");
+        Assert.True(hasBaseline, $"perf/baselines has no entry {type}.{name}; it measures {bytes}");
+        Assert.True(bytes <= limit, $"{type}.{name} allocates {bytes} bytes, allowed are {allowed}");
     }
 
     [Fact]
     public void Baselines_name_only_benchmarks_that_exist() =>
         Assert.Empty(Baseline().Keys.Except(Benchmarks().Select(entry => $"{entry[0]}.{entry[1]}")));
 
-    private static long Measure(object instance, MethodInfo method)
+    /// <summary>
+    /// Returns the bytes per operation. Unoptimized code and empty pools allocate more, so a quick measurement above the limit is followed
+    /// by a long one.
+    /// </summary>
+    private static long Measure(object instance, MethodInfo method, double limit)
     {
         int operations = method.GetCustomAttribute<BenchmarkAttribute>()!.OperationsPerInvoke;
         Action run = method.ReturnType == typeof(int)
             ? Ignore(method.CreateDelegate<Func<int>>(instance))
             : Ignore(method.CreateDelegate<Func<ulong>>(instance));
-        for (int i = 0; i < Warmup; i++) run();
-        long allocated = Allocations.Least(() =>
-        {
-            for (int i = 0; i < Runs; i++) run();
-        });
-        return allocated / Runs / operations;
+        Repeat(run, QuickWarmup);
+        long before = GC.GetAllocatedBytesForCurrentThread();
+        Repeat(run, QuickRuns);
+        long quick = (GC.GetAllocatedBytesForCurrentThread() - before) / QuickRuns / operations;
+        if (quick <= limit) return quick;
+
+        Repeat(run, Warmup);
+        return Allocations.Least(() => Repeat(run, Runs)) / Runs / operations;
+    }
+
+    private static void Repeat(Action run, int times)
+    {
+        for (int i = 0; i < times; i++) run();
     }
 
     private static Action Ignore<T>(Func<T> function) => () => function();
