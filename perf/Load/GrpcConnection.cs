@@ -1,10 +1,8 @@
 using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Globalization;
-using System.Net.Security;
 using System.Net.Sockets;
 using System.Text;
-using Consul.Fast.Daemon.Grpc;
 using Consul.Fast.Daemon.Grpc.Wire;
 using Consul.Fast.Net.Http2;
 
@@ -25,29 +23,27 @@ internal sealed class GrpcConnection : IDisposable
     /// <summary>END_STREAM on DATA and HEADERS frames, ACK on SETTINGS and PING frames.</summary>
     private const byte LastFlag = 1;
     private const byte EndHeadersFlag = 4;
-    private const byte InitialWindowSetting = 4, CancelError = 8;
+    private const byte InitialWindowSetting = 4;
 
     private static readonly byte[] s_window = [0x40, 0, 0, 0];
 
-    private readonly Stream _stream;
+    private readonly NetworkStream _stream;
     private readonly SemaphoreSlim _writing = new(1, 1);
     private readonly ConcurrentDictionary<int, Call> _calls = new(concurrencyLevel: 1, capacity: 4);
     private readonly HeaderDecoder _headers = new();
     private readonly TaskCompletionSource<GrpcStatus> _lost = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _lastStreamId = -1;
 
-    private GrpcConnection(Stream stream) => _stream = stream;
+    private GrpcConnection(NetworkStream stream) => _stream = stream;
 
     /// <param name="prefix">The bytes that select the protocol on a server's RPC port.</param>
-    /// <param name="tls">Null for plaintext.</param>
-    public static async Task<GrpcConnection> OpenAsync(string host, int port, byte[] prefix, SslClientAuthenticationOptions? tls = null)
+    public static async Task<GrpcConnection> OpenAsync(string host, int port, byte[] prefix)
     {
         var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
             await socket.ConnectAsync(host, port);
-            Stream stream = new NetworkStream(socket, ownsSocket: true);
-            if (tls is not null) await ((SslStream)(stream = new SslStream(stream))).AuthenticateAsClientAsync(tls);
+            var stream = new NetworkStream(socket, ownsSocket: true);
             await stream.WriteAsync((byte[])
             [
                 .. prefix, .. "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8, .. Frame(SettingsFrame, 0, 0, [0, InitialWindowSetting, .. s_window]),
@@ -67,33 +63,28 @@ internal sealed class GrpcConnection : IDisposable
     /// <summary>Runs a call until it ends. If the connection is lost, the status is <see cref="GrpcCode.Unavailable"/>.</summary>
     /// <param name="request">The first framed requests.</param>
     /// <param name="isLast">Whether no further request follows.</param>
-    public async Task<GrpcStatus> CallAsync(
-        string path, string token, byte[] request, bool isLast, GrpcReceiver receive, CancellationToken cancellation = default)
+    public async Task<GrpcStatus> CallAsync(string path, byte[] request, bool isLast, GrpcReceiver receive)
     {
         var call = new Call(receive);
         // Stream IDs must reach the server in ascending order, so the ID is assigned under the write lock.
-        await _writing.WaitAsync(CancellationToken.None);
+        await _writing.WaitAsync();
         int id = _lastStreamId += 2;
         _calls[id] = call;
-        byte[] headers = Frame(HeadersFrame, EndHeadersFlag, id, Headers(path, token));
+        byte[] headers = Frame(HeadersFrame, EndHeadersFlag, id, Headers(path));
         await WriteAndReleaseAsync([.. headers, .. Frame(DataFrame, isLast ? LastFlag : default, id, request)]);
 
-        Task<Task<GrpcStatus>> ended = Task.WhenAny(call.Ended.Task, _lost.Task).WaitAsync(cancellation);
-        await ((Task)ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        GrpcStatus status = await await Task.WhenAny(call.Ended.Task, _lost.Task);
         _calls.TryRemove(id, out _);
-        if (!ended.IsCanceled) return await await ended;
-        await WriteAsync(Frame(ResetFrame, 0, id, [0, 0, 0, CancelError]));
-        return new GrpcStatus(GrpcCode.Canceled, "the client cancelled the call");
+        return status;
     }
 
     public void Dispose() => _stream.Dispose();
 
     /// <summary>Builds the HPACK headers for a POST, using literals and no dynamic table.</summary>
-    private static byte[] Headers(string path, string token) =>
+    private static byte[] Headers(string path) =>
     [
         0x83, 0x86, 0x04, .. Literal(path), 0x01, .. Literal("server.dc1"), 0x0f, 0x10, .. Literal("application/grpc"),
         0x00, .. Literal("te"), .. Literal("trailers"),
-        .. token.Length == 0 ? [] : (byte[])[0x00, .. Literal(GrpcRouter.TokenHeader), .. Literal(token)],
     ];
 
     private static byte[] Literal(string text) => [(byte)text.Length, .. Encoding.ASCII.GetBytes(text)];

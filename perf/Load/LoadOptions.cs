@@ -17,8 +17,6 @@ internal enum Work
     Stall,
     /// <summary>Each connection is an Envoy sidecar on the gRPC port, coordinated by another process.</summary>
     Proxies,
-    /// <summary>Each connection is a consul-dataplane with its Envoy on a server's gRPC port, coordinated by another process.</summary>
-    Dataplanes,
     /// <summary>No-op RPCs.</summary>
     RpcPing,
     /// <summary>Reads one key.</summary>
@@ -45,13 +43,11 @@ internal sealed record LoadOptions
                load -work=client-group [-address=127.0.0.1:8300] [-connections=1] [-first=0] [-tokens=FILE]
                     [-ca-file=FILE -cert-file=FILE -key-file=FILE]
                load -work=proxies -address=127.0.0.1:8502 [-connections=64]
-               load -work=dataplanes -servers=HOST,HOST -ca-file=FILE -key-file=FILE [-connections=64]
                load -work=rpc-ping|rpc-get|rpc-put|rpc-bulk|rpc-idle [-address=127.0.0.1:8300] [-connections=1] [-streams=64]
                     [-seconds=5] [-value=512] [-pid=N]
           -first      number of the group's first client
           -tokens     file with one token per line; client N uses line N, counted from 0
           -ca-file    enables TLS; the clients verify the server's name and present the certificate in -cert-file
-          -servers    addresses of the servers, with TLS on the gRPC port 8502; the dataplanes log in with JWTs signed by -key-file
           -streams    calls in flight on each connection
           -value      bytes of a written or read value
           -rounds     changes of the watched service; tokens that are made
@@ -65,7 +61,7 @@ internal sealed record LoadOptions
     private int? _streams;
 
     public string Host { get; private set; } = "127.0.0.1";
-    public int Port => _port ?? (IsRpc ? 8300 : Work == Work.Dataplanes ? 8502 : 8500);
+    public int Port => _port ?? (IsRpc ? 8300 : 8500);
     public Work Work { get; private set; } = Work.Subscribe;
     public bool IsRpc => Work >= Work.RpcPing;
     public int Connections => _connections ?? (IsRpc ? 1 : 64);
@@ -75,7 +71,6 @@ internal sealed record LoadOptions
     public int ValueBytes { get; private set; } = 512;
     public int Rounds { get; private set; } = 20;
     public int RpcPort { get; private set; } = 8300;
-    public string[] Servers { get; private set; } = [];
     public string Token { get; private set; } = "";
     public string TokensFile { get; private set; } = "";
     public TlsSettings? Tls { get; private set; }
@@ -96,9 +91,7 @@ internal sealed record LoadOptions
             return false;
         }
 
-        if (options is { Work: Work.Dataplanes } and not { Servers.Length: > 0, Tls: { CaFile.Length: > 0, KeyFile.Length: > 0 } })
-            error = "-work=dataplanes needs -servers, -ca-file and -key-file";
-        return error.Length == 0;
+        return true;
     }
 
     private bool TrySet(string name, string value)
@@ -111,9 +104,6 @@ internal sealed record LoadOptions
             case "work" when Enum.TryParse(value.Replace("-", "", StringComparison.Ordinal), ignoreCase: true, out Work work):
                 Work = work;
                 return true;
-            case "servers":
-                Servers = value.Split(',');
-                return Servers.All(static server => System.Net.IPAddress.TryParse(server, out _));
             case "pid":
                 ProcessIds = [.. value.Split(',').Select(Number)];
                 return ProcessIds.All(id => id > 0);

@@ -7,14 +7,9 @@ if (!LoadOptions.TryParse(args, out LoadOptions options, out string error))
 }
 
 if (options.Work == Work.Stall) return await StallRun.ExecuteAsync(options) ? 0 : 1;
-if (options.Work is Work.ClientGroup or Work.Proxies or Work.Dataplanes)
+if (options.Work is Work.ClientGroup or Work.Proxies)
 {
-    await (options.Work switch
-    {
-        Work.ClientGroup => ClientGroupRun.ExecuteAsync(options),
-        Work.Proxies => ProxiesRun.ExecuteAsync(options),
-        _ => DataplanesRun.ExecuteAsync(options),
-    });
+    await (options.Work == Work.ClientGroup ? ClientGroupRun.ExecuteAsync(options) : ProxiesRun.ExecuteAsync(options));
     return 0;
 }
 

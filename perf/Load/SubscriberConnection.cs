@@ -34,7 +34,7 @@ internal sealed class SubscriberConnection(GrpcConnection connection, int initia
     {
         var wanted = new SubscribeRequest(SubscriptionTopic.ServiceHealth, service, Datacenter: "dc1");
         byte[] request = GrpcFrame.Encode(new ProtobufWriter(), wanted, SubscribeRequest.Write);
-        GrpcStatus status = await connection.CallAsync("/subscribe.StateChangeSubscription/Subscribe", "", request, isLast: true, Count);
+        GrpcStatus status = await connection.CallAsync("/subscribe.StateChangeSubscription/Subscribe", request, isLast: true, Count);
         _reached.TrySetException(new IOException($"The subscription has ended: {status}"));
     }
 

@@ -4,9 +4,8 @@ using Consul.Fast.Perf.State;
 const string Usage = """
     Measures the replicated state alone: memory, commands, reads, saving and restoring. Times are CPU time, the best of all rounds.
 
-    usage: state [-keys=1000000] [-value=100] [-rounds=3] [-archive=FILE] [-snapshots=DIRECTORY]
+    usage: state [-keys=1000000] [-value=100] [-rounds=3] [-snapshots=DIRECTORY]
       -value     bytes of each value; they do not compress, and are at least 16
-      -archive   only writes the state as an archive, to restore it into a server
       -snapshots only compares the formats of the snapshot store, in a temporary folder in this directory; it reports medians
     """;
 
@@ -14,7 +13,7 @@ var settings = new Dictionary<string, string>(StringComparer.Ordinal);
 foreach (string argument in args)
 {
     string[] parts = argument.Split('=', 2);
-    if (parts.Length < 2 || parts[0] is not ("-keys" or "-value" or "-rounds" or "-archive" or "-snapshots"))
+    if (parts.Length < 2 || parts[0] is not ("-keys" or "-value" or "-rounds" or "-snapshots"))
     {
         await Console.Error.WriteLineAsync($"{argument}\n\n{Usage}");
         return 1;
@@ -32,12 +31,6 @@ if (valueBytes < 16)
 
 var run = new StateRun(Number("-keys", 1_000_000), valueBytes, Number("-rounds", 3));
 run.Fill();
-if (settings.TryGetValue("-archive", out string? file))
-{
-    await run.WriteArchiveAsync(file);
-    return 0;
-}
-
 if (settings.TryGetValue("-snapshots", out string? directory))
 {
     await run.CompareSnapshotFormatsAsync(directory);

@@ -7,7 +7,6 @@ using Consul.Fast.Consensus;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
-using Consul.Fast.Storage.Snapshots;
 using Consul.Fast.Storage.State;
 using Consul.Fast.Storage.Watches;
 
@@ -142,17 +141,6 @@ internal sealed class StateRun(int keys, int valueBytes, int rounds)
     }
 
     public Task CompareSnapshotFormatsAsync(string directory) => SnapshotComparison.RunAsync(_store, directory, rounds);
-
-    public async Task WriteArchiveAsync(string file)
-    {
-        using var state = new MemoryStream();
-        _store.Capture().WriteTo(state, CancellationToken.None);
-        state.Position = 0;
-        var meta = new SnapshotMeta($"1-{_index}-1", _index, 1, ClusterConfiguration.Empty, 1, state.Length);
-        await using FileStream archive = File.Create(file);
-        await SnapshotArchive.WriteAsync(archive, meta, state);
-        Report("archive", $"{archive.Length / 1e6:F0} MB", file);
-    }
 
     /// <summary>Returns a key of the form <c>app/42/…</c>, with 1,000 keys per prefix.</summary>
     private static byte[] GetKey(int number)

@@ -2,20 +2,16 @@
 import contextlib, resource, statistics, subprocess, sys, tempfile, time
 from .isolation import spawn
 from .pages import columns, thousands
-from .secured import METRICS, SecuredCluster
+from .secured import SecuredCluster
 from .servers import ROOT, cores_used, process_cpu, settle, total_cpu, until
 
 SERVERS, CHANGES = 3, 5
-# The blocking queries of one client in SimulatedClient.cs. A change wakes one of them.
-QUERIES = 5
-# Longer than the interval at which SimulatedClient.cs retries a failed RPC.
-RETRY_SECONDS = 2.5
 # File descriptors that a server or a load generator needs besides the clients' connections.
 RESERVED_FILES = 1000
 
 
 class LoadProcess(contextlib.AbstractContextManager):
-    """A `perf/Load` process; ClientGroupRun.cs, ProxyGroup.cs and DataplanesRun.cs describe its input and output."""
+    """A `perf/Load` process; ClientGroupRun.cs and ProxiesRun.cs describe its input and output."""
 
     def __init__(self, *flags):
         assembly = next(ROOT.glob("perf/Load/bin/Release/*/Consul.Fast.Perf.Load.dll"), None)
@@ -31,11 +27,6 @@ class LoadProcess(contextlib.AbstractContextManager):
 
     def expect_change(self, text=""):
         self._process.stdin.write(text + "\n")
-        self.read()
-
-    def start_proxies(self):
-        """Lets simulated dataplanes open their xDS streams, and waits until all proxies are configured."""
-        self._process.stdin.write("\n")
         self.read()
 
     def stop(self):
@@ -113,47 +104,7 @@ def measure_fan_out(options, program, count):
         yield "elections", str(fleet.term() - first_term)
 
 
-def fan_out(options, programs, count):
-    count = min(count, SERVERS * connections_allowed())
+def section(options, programs):
+    count = min(options.clients, SERVERS * connections_allowed())
     title = f"{thousands(count)} clients with mutual TLS and a token each, `raft_multiplier = {options.raft_multiplier}`"
     return columns(title, programs, lambda program: measure_fan_out(options, program, count))
-
-
-def large(options, programs):
-    return fan_out(options, programs[:1], options.clients)
-
-
-def compared(options, programs):
-    return fan_out(options, programs, options.compared_clients)
-
-
-def measure_allocation(options, program, count):
-    with Fleet(program, options.level, options.raft_multiplier, **METRICS) as fleet:
-        fleet.start(SERVERS)
-        leader, *followers = fleet.servers
-        fleet.connect(followers, fleet.create_node_tokens(count))
-        # The first change fills caches and pools.
-        fleet.change()
-        term, before = fleet.term(), fleet.allocated(fleet.servers)
-        for _ in range(CHANGES):
-            fleet.change()
-        allocated = (fleet.allocated(fleet.servers) - before) / CHANGES
-        yield "a small change: allocated by all servers, per woken query", f"{allocated / count / 1000:.1f} KB"
-        if fleet.term() != term or fleet.current_leader() is not leader:
-            sys.exit("the leader changed before the failover; lower --compared-clients")
-
-        before, cpu_before = fleet.allocated(followers), total_cpu(followers)
-        fleet.kill_leader()
-        time.sleep(RETRY_SECONDS)
-        settle(followers, interval=1, timeout=60)
-        allocated, cpu = fleet.allocated(followers) - before, total_cpu(followers) - cpu_before
-        yield "the leader is killed: allocated by the other servers, per blocking query", f"{allocated / (count * QUERIES) / 1000:.1f} KB"
-        yield "their CPU time for the failover", f"{cpu:.2f} s"
-        yield "the next change has reached all", f"{fleet.change():.2f} s"
-        yield "sessions or registrations lost", str(fleet.count_losses())
-
-
-def allocation(options, programs):
-    count = min(options.compared_clients, (SERVERS - 1) * connections_allowed())
-    title = f"{thousands(count)} clients on two followers, `raft_multiplier = {options.raft_multiplier}`"
-    return columns(title, programs, lambda program: measure_allocation(options, program, count))

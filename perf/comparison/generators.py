@@ -1,5 +1,5 @@
 """The kinds of workload, by load generator. Each kind verifies responses and measures the CPU time of all agents."""
-import dataclasses, gzip, http.client, json, pathlib, re, signal, ssl, subprocess, tempfile, time, typing
+import dataclasses, gzip, http.client, json, pathlib, re, signal, ssl, subprocess, tempfile, typing
 from .isolation import spawn
 from .secured import HTTPS_PORT
 from .servers import total_cpu
@@ -15,8 +15,8 @@ class Measurement(typing.NamedTuple):
     requests: int
     seconds: float
     cpu_seconds: float
-    # Includes the requests before and after the measured window, even those abandoned at the end. None if they are not counted.
-    all_requests: int | None = None
+    # Includes the requests before and after the measured window, even those abandoned at the end.
+    all_requests: int
 
 
 @dataclasses.dataclass
@@ -124,37 +124,6 @@ class Http:
         measurement = Measurement(*find(r"window (\S+) (\S+) (\S+)", output), total + self.connections)
         check_size(size / total, smallest)
         return measurement
-
-
-@dataclasses.dataclass
-class Http2(Http):
-    """HTTP/2 over TLS through h2load, to the client agent. The requests may differ only in their paths."""
-    connections: int = 4
-    tls: bool = True
-    streams: int = 8
-
-    def agent(self, datacenter):
-        return datacenter.client
-
-    def measure(self, datacenter, seconds, smallest):
-        # A run with a duration abandons its requests in flight, so it only serves to choose the number of requests.
-        per_second = 4 * find(r"(\d+) succeeded", self._run(datacenter, "-D250ms"))[0]
-        count = max(2 * self.connections * self.streams, int(per_second * seconds))
-        begin, before = time.monotonic(), total_cpu(datacenter.agents)
-        output = self._run(datacenter, f"-n{count}")
-        measurement = Measurement(count, time.monotonic() - begin, total_cpu(datacenter.agents) - before)
-        find(rf"(?s)Application protocol: h2\n.* {count} succeeded.*status codes: {count} 2xx", output)
-        check_size(find(r"\((\d+)\) data", output)[0] / count, smallest)
-        return measurement
-
-    def _run(self, datacenter, limit):
-        first = self.requests[0]
-        headers = first.resolve(datacenter)[1] | {":method": first.method}
-        urls = "\n".join(self.url(datacenter) + request.resolve(datacenter)[0] for request in self.requests)
-        with temporary_file(urls) as url_file, temporary_file(first.body) as body_file:
-            command = ["h2load", limit, f"-c{self.connections}", f"-m{self.streams}", "-N30s", "-i", url_file.name,
-                       *(f"-H{name}: {value}" for name, value in headers.items()), *(["-d", body_file.name] if first.body else [])]
-            return subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True).stdout
 
 
 @dataclasses.dataclass

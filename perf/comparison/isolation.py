@@ -34,7 +34,7 @@ def spawn(*words, **options):
 def _check_memory(*_):
     available = int(pathlib.Path("/proc/meminfo").read_text().split("MemAvailable:")[1].split()[0]) * 1024
     if available < RESERVE_BYTES:
-        _abort(f"aborted: only {available / 1e9:.1f} GB of memory is available; lower --agents or --clients")
+        _abort(f"aborted: only {available / 1e9:.1f} GB of memory is available; lower the size of the table, such as --clients or --keys")
 
 
 def _abort(message):

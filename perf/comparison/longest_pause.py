@@ -8,11 +8,11 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
+from .bench import bench, latency
 from .datacenter import set_key
 from .fleet import SERVERS, Fleet, connections_allowed
 from .pages import columns, thousands
 from .servers import Agent, cluster, settle
-from .works import bench, latency
 
 READS_PER_SECOND = 500
 KEYS_PER_SECOND, KEYS_PER_TRANSACTION = 4000, 50
@@ -28,7 +28,7 @@ def observe(server: Agent, seconds: float, interval: float, step: Callable[[], o
     filled = peak = server.megabytes("RssAnon")
     cpu, begin, steps = server.cpu(), time.monotonic(), []
     with concurrent.futures.ThreadPoolExecutor(5) as pool:
-        reading = pool.submit(bench, [server], seconds, "-work=path", "-path=/v1/kv/ready", f"-rate={READS_PER_SECOND}",
+        reading = pool.submit(bench, server, seconds, "-work=path", "-path=/v1/kv/ready", f"-rate={READS_PER_SECOND}",
                               "-connections=64", *flags)
         for number in range(round(seconds / interval)):
             time.sleep(max(0, begin + number * interval - time.monotonic()))

@@ -1,10 +1,7 @@
 """The production datacenter far below saturation, where requests arrive alone and share no batch, system call or thread wake-up."""
 import argparse
-import collections
 import contextlib
 import dataclasses
-import pathlib
-import re
 import sys
 import time
 from collections.abc import Callable, Iterator, Sequence
@@ -45,18 +42,7 @@ MIX = [READS, WRITES, Flow(50, _look_up_health, b'"Checks"'), Flow(10, _register
 class Usage:
     """What all agents used per second, and the outcome of the requests."""
     cores: float
-    wakeups: float
     outcome: Outcome
-
-
-def count_wakeups(agents: Sequence[Agent]) -> collections.Counter[str]:
-    """Returns how often each of the agents' threads has waited, by thread ID. A sum would decrease whenever a thread exits."""
-    counts: collections.Counter[str] = collections.Counter()
-    for agent in agents:
-        for status in pathlib.Path(f"/proc/{agent.pid}/task").glob("*/status"):
-            with contextlib.suppress(FileNotFoundError, ProcessLookupError):
-                counts[status.parent.name] = int(re.findall(r"^voluntary_ctxt_switches:\s*(\d+)", status.read_text(), re.M)[0])
-    return counts
 
 
 class Product:
@@ -73,11 +59,11 @@ class Product:
     def measure(self, flows: Sequence[Flow], seconds: float) -> Usage:
         settle(self.agents, 0.2, 10)
         self._sender.run(flows, WARM_UP_SECONDS)
-        begin, cpu, wakeups = time.monotonic(), total_cpu(self.agents), count_wakeups(self.agents)
+        begin, cpu = time.monotonic(), total_cpu(self.agents)
         outcome = self._sender.run(flows, seconds)
         time.sleep(max(0.0, begin + seconds - time.monotonic()))
         elapsed = time.monotonic() - begin
-        return Usage((total_cpu(self.agents) - cpu) / elapsed, (count_wakeups(self.agents) - wakeups).total() / elapsed, outcome)
+        return Usage((total_cpu(self.agents) - cpu) / elapsed, outcome)
 
 
 def _take_turns(products: Sequence[Product], flows: Sequence[Flow], options: argparse.Namespace) -> list[Usage]:
@@ -114,11 +100,9 @@ def _lone_rows(products: Sequence[Product], options: argparse.Namespace) -> Iter
     for label, flow in (("read", READS), ("write", WRITES)):
         usages = _take_turns(products, [dataclasses.replace(flow, per_second=LONE_PER_SECOND)], options)
         if not all(usage.outcome.is_complete for usage in usages):
-            sys.exit(f"not every lone key {label} got a response, so its cost is unknown")
-        pairs = list(zip(usages, idle, strict=True))
-        cpu = [(usage.cores - base.cores) / LONE_PER_SECOND for usage, base in pairs]
-        yield _compare(f"a lone key {label}: CPU", cpu, lambda seconds: f"{thousands(seconds * 1e6)} µs")
-        yield _compare("its thread wake-ups", [(usage.wakeups - base.wakeups) / LONE_PER_SECOND for usage, base in pairs], "{:.1f}".format)
+            sys.exit(f"not every isolated key {label} got a response, so its cost is unknown")
+        cpu = [(usage.cores - base.cores) / LONE_PER_SECOND for usage, base in zip(usages, idle, strict=True)]
+        yield _compare(f"an isolated key {label}: CPU", cpu, lambda seconds: f"{thousands(seconds * 1e6)} µs")
 
 
 def section(options: argparse.Namespace, programs: Sequence[str]) -> Iterator[list[str]]:

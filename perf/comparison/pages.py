@@ -2,7 +2,7 @@
 import re, sys
 from .servers import ROOT
 
-PAGES = [ROOT / "README.md", ROOT / "docs/reference/performance.md", ROOT / "docs/internals/benchmarks.md"]
+PAGES = [ROOT / "README.md", ROOT / "docs/reference/performance.md"]
 
 
 def thousands(number):

@@ -3,27 +3,18 @@
 Real agents compute their side of the handshake on their own hosts. These clients therefore prepare their ClientHello in advance, and use
 OpenSSL directly instead of `perf/Load`, whose handshakes cost as much as the server's and would set the pace.
 """
-import asyncio, contextlib, random, re, socket, ssl, struct, sys, time, typing
+import asyncio, contextlib, random, re, socket, ssl, struct, sys, time
 from .fleet import connections_allowed
 from .pages import columns, thousands
 from .secured import SecuredCluster
 from .servers import settle, until
-from .write_probe import WriteDelays, WriteProbe
+from .write_probe import WriteProbe
 
-STORMS = 3
 KEY, VALUE = "config/greeting", b"the value that each client reads"
 TLS_MODE, MULTIPLEX_MODE = b"\x03", b"\x04"
 ATTEMPT_SECONDS, STORM_SECONDS = 60, 600
 # A reply header whose `Error` is not the empty string.
 RPC_ERROR = re.compile(rb"\xa5Error[^\xa0]")
-
-
-class Storm(typing.NamedTuple):
-    elections: int
-    writes: WriteDelays
-    seconds: float
-    cpu_seconds: float
-    failed_attempts: int
 
 
 def pack(fields):
@@ -114,44 +105,30 @@ def client_context(cluster):
     return context
 
 
-def run_storm(cluster, tokens):
-    context = client_context(cluster)
-    clients = [Client(number, token, context) for number, token in enumerate(tokens)]
-    settle(cluster.servers, interval=1, timeout=30)
-    term = cluster.term()
-    leader = cluster.current_leader()
-    with WriteProbe(leader, cluster.management_token) as probe:
-        begin, cpu_before = time.monotonic(), leader.cpu()
-        asyncio.run(connect_all(clients, leader))
-        seconds, cpu = time.monotonic() - begin, leader.cpu() - cpu_before
-        delays = probe.stop()
-    elections = cluster.term() - term
-    for client in clients:
-        client.close()
-    return Storm(elections, delays, seconds, cpu, sum(len(client.errors) for client in clients))
-
-
-def milliseconds(seconds):
-    return f"{thousands(1000 * seconds)} ms"
-
-
 def measure(options, program, count):
     with SecuredCluster(program, options.level, raft_multiplier=1) as cluster:
         cluster.start()
         tokens = cluster.create_node_tokens(count)
         until("the key", lambda: cluster.write(f"/v1/kv/{KEY}", VALUE))
-        storms = [run_storm(cluster, tokens) for _ in range(STORMS)]
-
-    yield "elections", str(max(storm.elections for storm in storms))
-    yield "the most CPU time of the leader that a write waited behind", milliseconds(max(storm.writes.most_cpu_seconds for storm in storms))
-    yield "the slowest write", milliseconds(max(storm.writes.longest_seconds for storm in storms))
-    yield "failed writes", str(max(storm.writes.failures for storm in storms))
-    yield "all agents have read a key", f"{max(storm.seconds for storm in storms):.1f} s"
-    yield "the leader's CPU time until then", f"{max(storm.cpu_seconds for storm in storms):.1f} s"
-    yield "connection attempts that failed", thousands(max(storm.failed_attempts for storm in storms))
+        context = client_context(cluster)
+        clients = [Client(number, token, context) for number, token in enumerate(tokens)]
+        for client in clients:
+            cluster.callback(client.close)
+        settle(cluster.servers, interval=1, timeout=30)
+        term = cluster.term()
+        leader = cluster.current_leader()
+        with WriteProbe(leader, cluster.management_token) as probe:
+            begin = time.monotonic()
+            asyncio.run(connect_all(clients, leader))
+            seconds = time.monotonic() - begin
+            writes = probe.stop()
+        yield "elections", str(cluster.term() - term)
+        yield "the slowest write", f"{thousands(1000 * writes.longest_seconds)} ms"
+        yield "failed writes", str(writes.failures)
+        yield "all agents have read a key", f"{seconds:.1f} s"
+        yield "connection attempts that failed", thousands(sum(len(client.errors) for client in clients))
 
 
 def section(options, programs):
     count = min(options.reconnecting, connections_allowed())
-    title = f"{thousands(count)} agents reconnect together, the worst of {STORMS} storms"
-    return columns(title, programs, lambda program: measure(options, program, count))
+    return columns(f"{thousands(count)} agents reconnect together", programs, lambda program: measure(options, program, count))

@@ -8,7 +8,7 @@ from .workloads import SETS
 RESULTS = ROOT / "perf/results/sweep.json"
 CHART = ROOT / "docs/images/performance.svg"
 CHART_TEXT = "CPU time per request: how many times cheaper than Consul each workload is"
-TITLES = {"production": "production", "http2": "HTTP/2 over TLS", "varied": "varied and changing"}
+TITLES = {"production": "repeated requests", "varied": "varied and changing"}
 # The README's rows: the description and the production workload.
 HEADLINE = [
     ("read a key", "key"),
@@ -16,8 +16,8 @@ HEADLINE = [
     ("health of a service with 100 instances", "health-100"),
     ("DNS lookup of that service", "dns-100"),
 ]
-# The production workloads whose allocation is listed by role. The README has the first two.
-ALLOCATION = ["key", "put", "renew", "health-15", "dns-srv-15"]
+# The production workloads whose allocation the README lists.
+ALLOCATION = ["key", "put"]
 PRODUCTION = {key: workload for workloads in SETS["production"].values() for key, workload in workloads.items()}
 
 
@@ -64,30 +64,20 @@ def ratios(results, groups):
 
 
 def set_rows(results, name):
-    allocated = ["allocated: Consul.Fast", "Consul"] if name == "production" else []
-    yield ["Workload", "CPU: Consul.Fast", "Consul", "times cheaper", *allocated]
+    """Only the production set has absolute costs, so that the cost of each request is published once."""
+    has_costs = name == "production"
+    yield ["Workload", "times cheaper", *(["CPU: Consul.Fast", "Consul", "allocated: Consul.Fast", "Consul"] if has_costs else [])]
     for workloads in SETS[name].values():
         for key, workload in workloads.items():
             if result := results["workloads"].get(key):
-                yield [workload.description, duration(result["ours"]), duration(result["consul"]), f"{result['ratio']:.1f}",
-                       *map(size, allocations(result))]
+                costs = [duration(result["ours"]), duration(result["consul"]), *map(size, allocations(result))] if has_costs else []
+                yield [workload.description, f"{result['ratio']:.1f}", *costs]
             elif key in results["workloads"]:
                 yield [workload.description, "failed"]
 
 
-def allocation_rows(results):
-    yield ["Bytes per request", "Consul.Fast: client agent", "servers", "Consul: client agent", "servers"]
-    for key in ALLOCATION:
-        if (result := results["workloads"].get(key)) and allocations(result):
-            counts = [result[product]["bytes"][role] for product in ("ours", "consul") for role in ("client", "servers")]
-            yield [PRODUCTION[key].description, *map(thousands, counts)]
-    if "watcher_bytes" in results:
-        ours, consul = map(thousands, results["watcher_bytes"])
-        yield ["a woken watcher, directly on a server", "–", ours, "–", consul]
-
-
 def memory_rows(results):
-    yield ["Memory after these workloads", "Consul.Fast", "Consul"]
+    yield ["Memory after the repeated requests", "Consul.Fast", "Consul"]
     for kind, name in (("resident", "megabytes"), ("private", "private_megabytes")):
         for agent, sizes in results.get(name, {}).items():
             yield [f"{agent}: {kind}", *(f"{each} MB" for each in sizes)]
@@ -123,7 +113,7 @@ def headline_rows(results):
         yield [f"CPU time: {description}", duration(result["ours"]), duration(result["consul"]), f"{result['ratio']:.1f}"]
     if values := ratios(results, SETS["production"].values()):
         yield [f"CPU time: median of {len(values)} workloads", "", "", f"{statistics.median(values):.1f}"]
-    for key in ALLOCATION[:2]:
+    for key in ALLOCATION:
         if (result := results["workloads"].get(key)) and (counts := allocations(result)):
             ours, consul = counts
             yield [f"allocation: {PRODUCTION[key].description}", size(ours), size(consul), f"{consul / ours:.1f}" if ours else ""]
@@ -134,7 +124,7 @@ def headline_rows(results):
 def blocks(results):
     """Returns the lines of each marked block that the results cover."""
     tables = {name: set_rows(results, name) for name in SETS} | {
-        "resident": memory_rows(results), "request-bytes": allocation_rows(results), "headline": headline_rows(results)}
+        "resident": memory_rows(results), "headline": headline_rows(results)}
     found = {name: list(table(rows)) for name, each in tables.items() if len(rows := list(each)) > 1}
     if any(results["workloads"].values()):
         found["summary"] = summary(results)

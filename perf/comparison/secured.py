@@ -77,13 +77,6 @@ class SecuredCluster(contextlib.ExitStack):
         host = until("a leader", lambda: self.read("/v1/status/leader")).split(":")[0]
         return next(server for server in self.servers if server.host == host)
 
-    def kill_leader(self):
-        """Kills `leader`, and waits for the next one."""
-        self.leader.kill()
-        self.servers = [server for server in self.servers if server is not self.leader]
-        self.leader = self.servers[0]
-        self.leader = self.current_leader()
-
     def term(self):
         """Returns the Raft term. It waits for a leader first, so that a leader that has just stepped down counts as an election."""
         self.current_leader()

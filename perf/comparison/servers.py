@@ -1,10 +1,9 @@
 """The servers under comparison. Each has its own loopback address and temporary directory."""
-import contextlib, itertools, json, os, pathlib, subprocess, sys, tempfile, time, urllib.request
+import contextlib, itertools, json, os, pathlib, sys, tempfile, time, urllib.request
 from .isolation import spawn
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 OURS = pathlib.Path(os.environ.get("CONSUL_FAST_BINARY", ROOT / "artifacts/publish/consul-fast")).resolve()
-INSTANCES = 100
 _hosts = itertools.cycle(f"127.0.{network}.{host}" for network in range(83, 255) for host in range(1, 255))
 _web = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
@@ -80,10 +79,6 @@ class Process(contextlib.AbstractContextManager):
     def megabytes(self, kind="VmRSS"):
         return int(pathlib.Path(f"/proc/{self.pid}/status").read_text().split(kind + ":")[1].split()[0]) * 1024 / 1e6
 
-    def proportional_megabytes(self):
-        """Returns the proportional set size (PSS), which divides each shared page among the processes that map it."""
-        return int(pathlib.Path(f"/proc/{self.pid}/smaps_rollup").read_text().split("Pss:")[1].split()[0]) * 1024 / 1e6
-
     def kill(self):
         self._process.kill()
 
@@ -108,15 +103,6 @@ class Agent(Process):
         self.start(program, "agent", f"-node={self.name}", f"-data-dir={self.folder}/data", f"-bind={self.host}", f"-client={self.host}",
                    f"-config-file={file}", *flags)
 
-    def fill(self):
-        """Registers many services with one instance each, and one service with many instances."""
-        for number in range(INSTANCES):
-            for service in ("web", f"service-{number}"):
-                self.call("/v1/catalog/register", {
-                    "Node": f"node-{number}", "Address": f"10.0.0.{number}",
-                    "Service": {"ID": service, "Service": service, "Port": 80, "Tags": ["v1"]},
-                    "Check": {"Name": service, "Status": "passing", "ServiceID": service}})
-
 
 @contextlib.contextmanager
 def cluster(program, size, headers=None, **settings):
@@ -138,31 +124,3 @@ def identify_consul(program):
     with Agent(program) as agent:
         report = json.loads(until("Consul's version", lambda: agent.call("/v1/agent/self")))
     return {"consul": report["Config"]["Version"], "go": report["Stats"]["runtime"]["version"].removeprefix("go")}
-
-
-class Nginx(Process):
-    """Baseline for the cost of HTTP alone: returns a constant body of the same size as a KV response."""
-
-    def __init__(self):
-        super().__init__()
-        (self.folder / "nginx.conf").write_text(
-            f"daemon off; master_process off; pid {self.folder}/pid; events {{}} http {{ access_log off; keepalive_requests 100000000;"
-            f" server {{ listen {self.host}:8500; return 200 {'x' * 900}; }} }}")
-        self.start("nginx", "-e", "stderr", "-c", self.folder / "nginx.conf")
-
-
-class Sender(Process):
-    """Baseline for the cost of waking blocking queries: sends each the same prebuilt response, of the same size as a KV response."""
-
-    def __init__(self):
-        super().__init__()
-        subprocess.run(["cc", "-O2", "-o", self.folder / "sender", pathlib.Path(__file__).with_name("sender.c")], check=True)
-        self.start(self.folder / "sender", self.host, "8500", "950")
-
-
-class Etcd(Process):
-    def __init__(self):
-        super().__init__()
-        peer = f"http://{self.host}:8300"
-        self.start("etcd", f"--data-dir={self.folder}/data", f"--listen-client-urls={self.url}", f"--advertise-client-urls={self.url}",
-                   f"--listen-peer-urls={peer}", f"--initial-advertise-peer-urls={peer}", f"--initial-cluster=default={peer}")

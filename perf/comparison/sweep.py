@@ -88,7 +88,7 @@ def read_memory(datacenters, kind):
 
 
 def run(names, options, programs):
-    """Returns the conditions, each workload's result (None if it failed), and after the whole production set, the memory and watchers."""
+    """Returns the conditions, each workload's result (None if it failed), and after the whole production set, the memory."""
     with contextlib.ExitStack() as stack:
         ours, consul = programs
         datacenters = [stack.enter_context(data.Datacenter(ours, options.level, **METRICS)),
@@ -112,5 +112,4 @@ def run(names, options, programs):
             if name == "production" and not options.workloads:
                 results["megabytes"] = read_memory(datacenters, "VmRSS")
                 results["private_megabytes"] = read_memory(datacenters, "RssAnon")
-                results["watcher_bytes"] = [heap.measure_watcher(datacenter) for datacenter in datacenters]
     return results

@@ -1,11 +1,11 @@
 """Real servers and client agents in an encrypted pool whose other members are simulated by perf/Gossip."""
 import argparse
+import re
 import subprocess
 import sys
 import time
 from collections.abc import Callable, Iterator, Sequence
 
-from .gossip_pool import View
 from .isolation import spawn
 from .pages import columns, thousands
 from .secured import METRICS, SecuredCluster
@@ -18,6 +18,7 @@ LONE_EVENTS, LONE_RATE = 100, 20
 JOINS = 40
 # Longer than the leader's full reconciliation takes to come around.
 TIMEOUT = 100
+FAILED_MEMBER = re.compile(r"serf\.lan: serf: EventMemberFailed: (\S+)")
 
 Row = tuple[str, str | dict[str, str]]
 
@@ -93,7 +94,7 @@ class WholeDatacenter(SecuredCluster):
 
     def _start_cold(self) -> Iterator[Row]:
         self._spread("alive", self._size, lambda agent: self._count(agent, "members") == self._size + len(self._agents))
-        yield ("cold start: from the last join until the catalog has all nodes",
+        yield ("all members join: until the catalog has them",
                show_seconds(seconds_until(lambda: self._count_checks("passing") == self._size, interval=1)))
 
     def _join_agents(self) -> Iterator[Row]:
@@ -105,7 +106,7 @@ class WholeDatacenter(SecuredCluster):
             until("a join", lambda client=client: self._count(client, "members") > self._size)
             settle([client], 0.5, 30)
             missed += len(self.servers) - int(self.read("/v1/agent/self", client)["Stats"]["consul"]["known_servers"])
-        yield f"servers that {len(self.servers)} joining agents miss", str(missed)
+        yield f"{len(self.servers)} client agents join: servers that they do not find", str(missed)
 
     def _change_lone_members(self) -> Iterator[Row]:
         seconds = LONE_EVENTS / LONE_RATE
@@ -114,21 +115,21 @@ class WholeDatacenter(SecuredCluster):
         cpu = total_cpu(self._clients)
         self._simulate("alive", 0, LONE_EVENTS, LONE_RATE)
         each = (total_cpu(self._clients) - cpu - idle * seconds) / LONE_EVENTS / len(self._clients)
-        yield "one member event: CPU per client agent", f"{each * 1e3:.2f} ms"
+        yield "one member changes a tag: CPU per client agent", f"{each * 1e3:.2f} ms"
         yield "CPU per client agent while nothing changes", f"{idle / len(self._clients):.1%} of a core"
 
     def _lose_a_tenth(self) -> Iterator[Row]:
         self._spread("dead", self._tenth, lambda agent: self._count(agent, "failed") >= self._tenth)
-        yield ("a tenth is lost: from the last verdict until all are critical",
+        yield ("a tenth of the members fail: until their checks are critical",
                show_seconds(seconds_until(lambda: self._count_checks("critical") == self._tenth)))
         self._spread("alive", self._tenth, lambda agent: self._count(agent, "failed") == 0)
-        yield "they return: until all are passing", show_seconds(seconds_until(lambda: self._count_checks("critical") == 0))
+        yield "they return: until their checks are passing", show_seconds(seconds_until(lambda: self._count_checks("critical") == 0))
 
     def _change_all_tags(self) -> Iterator[Row]:
         cpu = total_cpu(self._agents)
         self._simulate("alive", 0, self._size, ALIVE_RATE)
         settle(self._agents, 1, 10)
-        yield "a tag changes on every member: CPU per agent", f"{(total_cpu(self._agents) - cpu) / len(self._agents):.1f} s"
+        yield "every member changes a tag: CPU per agent", f"{(total_cpu(self._agents) - cpu) / len(self._agents):.1f} s"
 
     def _join_in_a_burst(self) -> Iterator[Row]:
         server = self.servers[-1]
@@ -136,7 +137,7 @@ class WholeDatacenter(SecuredCluster):
         served = self._simulate("join", server.host, self._size, JOINS)
         cpu, allocated = server.cpu() - cpu, self.allocated([server]) - allocated
         yield f"{JOINS} concurrent joins", {
-            "CPU per join": f"{cpu / JOINS * 1e3:.0f} ms", "allocation per join": f"{allocated / JOINS / 1e6:.1f} MB",
+            "the server's CPU per join": f"{cpu / JOINS * 1e3:.0f} ms", "its allocation per join": f"{allocated / JOINS / 1e6:.1f} MB",
             "served": str(served)}
 
     def _restart_followers(self) -> Iterator[Row]:
@@ -152,23 +153,13 @@ class WholeDatacenter(SecuredCluster):
         return float(seconds)
 
     def _find_failed_agents(self) -> set[str]:
-        views = [View(agent) for agent in self._agents]
-        for view in views:
-            view.update()
-        return {name for view in views for name, _ in view.failures} & {agent.name for agent in self._agents}
+        failed = {name for agent in self._agents for name in FAILED_MEMBER.findall(agent.log.read_text(errors="replace"))}
+        return failed & {agent.name for agent in self._agents}
 
 
-def _table(options: argparse.Namespace, programs: Sequence[str], size: int) -> Iterator[list[str]]:
+def section(options: argparse.Namespace, programs: Sequence[str]) -> Iterator[list[str]]:
     def measure(program: str) -> Iterator[Row]:
-        with WholeDatacenter(program, options.level, size) as datacenter:
+        with WholeDatacenter(program, options.level, options.members) as datacenter:
             yield from datacenter.measure()
 
-    yield from columns(f"{thousands(size)} simulated members", programs, measure)
-
-
-def compared(options: argparse.Namespace, programs: Sequence[str]) -> Iterator[list[str]]:
-    return _table(options, programs, options.compared_members)
-
-
-def large(options: argparse.Namespace, programs: Sequence[str]) -> Iterator[list[str]]:
-    return _table(options, programs[:1], options.members)
+    yield from columns(f"{thousands(options.members)} simulated members", programs, measure)

@@ -1,7 +1,7 @@
 """The workloads that run against a secured datacenter, by set and group. A group is one row of the chart."""
 import base64, json, random
 from . import datacenter as data
-from .generators import Dns, Http, Http2, Question, Request
+from .generators import Dns, Http, Question, Request
 
 
 def has_length(length):
@@ -97,15 +97,6 @@ PRODUCTION = {
     },
 }
 
-HTTP2 = {
-    "HTTP/2 over TLS": {
-        "h2-key": Http2("read a key", READ_KEY),
-        "h2-put": Http2("write a key", [put(f"/v1/kv/w/{number}", "value") for number in range(1000)]),
-        "h2-health-100": Http2("health of 100 instances", HEALTH_100),
-        "h2-health-15": Http2("health of 15 instances", HEALTH_15),
-    },
-}
-
 
 def mixed(create):
     """Returns a fixed random sequence of requests, each created from a team and the number of a service or prefix that it may read."""
@@ -152,5 +143,5 @@ VARIED = {
 }
 
 # In the order in which they run. The varied set is last because it changes the data.
-SETS = {"production": PRODUCTION, "http2": HTTP2, "varied": VARIED}
+SETS = {"production": PRODUCTION, "varied": VARIED}
 NAMES = [name for groups in SETS.values() for workloads in groups.values() for name in workloads]

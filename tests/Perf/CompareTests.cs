@@ -6,21 +6,10 @@ namespace Consul.Fast.Perf.Tests;
 public sealed class CompareTests
 {
     [CompareFact]
-    public async Task Dataplanes_start_follow_changes_survive_a_lost_server_and_log_out()
-    {
-        string output = await CompareAsync("dataplanes", "--dataplanes=6", "--mesh-raft-multiplier=3", "--idle=0");
-        Assert.Matches(@"\| an endpoint change has reached all[^|]*\| \d+\.\d\d s \|", output);
-        // The two dataplanes of the killed server must have moved.
-        Assert.Matches(@"\| server switches[^|]*\| ([2-9]|\d{2,}) \|", output);
-    }
-
-    [CompareFact]
     public async Task Longest_read_is_measured_with_keys_instances_and_clients()
     {
-        // The empty option overrides the environment's Consul, which may be too old for the clients' tokens.
         string output = await CompareAsync(
-            "pause-keys", "pause-catalog", "pause-clients", "--consul=", "--keys=500", "--instances=100", "--connected-clients=3",
-            "--minutes=0.02");
+            "pause-keys", "pause-catalog", "pause-clients", "--keys=500", "--instances=100", "--connected-clients=3", "--minutes=0.02");
         Assert.Equal(3, output.Split("| a read: longest | ").Length - 1);
     }
 
@@ -30,17 +19,19 @@ public sealed class CompareTests
     public async Task Agents_in_a_large_pool_find_their_servers_and_the_catalog_follows_the_members()
     {
         string output = await CompareAsync("datacenter", "--members=5000");
-        Assert.Contains("| servers that 3 joining agents miss | 0 |", output, StringComparison.Ordinal);
+        Assert.Contains("| 3 client agents join: servers that they do not find | 0 |", output, StringComparison.Ordinal);
         Assert.Contains("| real agents that were declared failed | 0 |", output, StringComparison.Ordinal);
         Assert.Contains("| 40 concurrent joins: served | 40 |", output, StringComparison.Ordinal);
         // The leader's full reconciliation, once a minute, must not be needed.
-        foreach (string row in (string[])["cold start", "a tenth is lost", "they return"]) Assert.Matches($@"\| {row}[^|]*\| \d\.\d s \|", output);
+        foreach (string row in (string[])["all members join", "a tenth of the members fail", "they return"])
+            Assert.Matches($@"\| {row}[^|]*\| \d\.\d s \|", output);
     }
 
     private static async Task<string> CompareAsync(string table, params string[] options)
     {
-        // This project runs at the lowest priority, at which the servers could miss their heartbeats.
-        string[] arguments = ["-n", "-19", "python3", "-B", "perf/compare", "--only", table, .. options, "--dry"];
+        // This project runs at the lowest priority, at which the servers could miss their heartbeats. The empty option overrides the
+        // environment's Consul, which may be too old for the clients' tokens.
+        string[] arguments = ["-n", "-19", "python3", "-B", "perf/compare", "--only", table, .. options, "--consul=", "--dry"];
         using Process process = Process.Start(new ProcessStartInfo("nice", arguments)
         {
             WorkingDirectory = Checkout.Root(),
