@@ -36,11 +36,16 @@ def describe_consul(conditions):
     return f"Consul {conditions['consul']}" + (f" built with Go {conditions['go']}" if "go" in conditions else "")
 
 
+def describe_versions(conditions: dict[str, str]) -> str:
+    beside = f", beside {describe_consul(conditions)}" if "consul" in conditions else ""
+    return f"Measured with Consul.Fast {conditions['version']}{beside}."
+
+
 def describe_method(conditions):
-    level = f"Consul.Fast ran at state level {conditions['level']}. " if "level" in conditions else ""
+    setup = f"The agents ran on {conditions['cores']} cores, and Consul.Fast at state level {conditions['level']}."
     if conditions["rounds"] == 1:
-        return f"{level}Each workload ran once for {conditions['seconds']:g} s."
-    return f"{level}Each figure is from the median of {conditions['rounds']} rounds of {conditions['seconds']:g} s."
+        return f"{setup} Each workload ran once for {conditions['seconds']:g} s."
+    return f"{setup} Each figure is from the median of {conditions['rounds']} rounds of {conditions['seconds']:g} s."
 
 
 def duration(measurement):
@@ -92,9 +97,8 @@ def summary_rows(results):
 
 def summary(results):
     conditions = results["conditions"]
-    group = f", with {conditions['group']} key exchange" if "group" in conditions else ""
     return [f"![{CHART_TEXT}](../images/{CHART.name})", "", *table(summary_rows(results)), "",
-            f"Measured beside {describe_consul(conditions)} on {conditions['cores']} cores{group}. {describe_method(conditions)}"]
+            describe_versions(conditions), describe_method(conditions)]
 
 
 def losses(results):
@@ -107,7 +111,8 @@ def losses(results):
 
 
 def headline_rows(results):
-    yield ["At saturation", "Consul.Fast", describe_consul(results["conditions"]), "times less"]
+    conditions = results["conditions"]
+    yield ["At saturation", f"Consul.Fast {conditions['version']}", describe_consul(conditions), "times less"]
     selected = [(description, result) for description, name in HEADLINE if (result := results["workloads"].get(name))]
     for description, result in [*selected, *losses(results)]:
         yield [f"CPU time: {description}", duration(result["ours"]), duration(result["consul"]), f"{result['ratio']:.1f}"]
@@ -123,9 +128,11 @@ def headline_rows(results):
 
 def blocks(results):
     """Returns the lines of each marked block that the results cover."""
-    tables = {name: set_rows(results, name) for name in SETS} | {
-        "resident": memory_rows(results), "headline": headline_rows(results)}
-    found = {name: list(table(rows)) for name, each in tables.items() if len(rows := list(each)) > 1}
+    tables = {name: set_rows(results, name) for name in SETS} | {"resident": memory_rows(results)}
+    versions = describe_versions(results["conditions"])
+    found = {name: [*table(rows), "", versions] for name, each in tables.items() if len(rows := list(each)) > 1}
+    if len(headline := list(headline_rows(results))) > 1:
+        found["headline"] = list(table(headline))
     if any(results["workloads"].values()):
         found["summary"] = summary(results)
     return found

@@ -1,5 +1,5 @@
 """The servers under comparison. Each has its own loopback address and temporary directory."""
-import contextlib, itertools, json, os, pathlib, sys, tempfile, time, urllib.request
+import contextlib, itertools, json, os, pathlib, re, subprocess, sys, tempfile, time, urllib.request
 from .isolation import spawn
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -117,6 +117,13 @@ def cluster(program, size, headers=None, **settings):
             until(f"the server on {server.host}", lambda: server.call("/v1/kv/ready", b"yes", headers))
         leader = json.loads(servers[0].call("/v1/status/leader")).split(":")[0]
         yield sorted(servers, key=lambda server: server.host != leader)
+
+
+def identify_ours() -> dict[str, str]:
+    """Returns the version of Consul.Fast without its commit, such as 0.3.0 or 0.4.0-dev."""
+    output = subprocess.run([OURS, "version"], capture_output=True, text=True).stdout
+    match = re.search(r"^Consul\.Fast v(\d+\.\d+\.\d+(-[a-z]+)?)", output, re.M) or sys.exit(f"{OURS} reports no version of Consul.Fast")
+    return {"version": match[1]}
 
 
 def identify_consul(program):

@@ -3,7 +3,7 @@ import concurrent.futures, contextlib, http.client, os, sys
 from . import datacenter as data, heap, key_exchange
 from .generators import Request, WrongResponse
 from .secured import HTTPS_PORT, METRICS
-from .servers import identify_consul, settle
+from .servers import identify_consul, identify_ours, settle
 from .workloads import SETS, WEB
 
 
@@ -78,8 +78,9 @@ def resolve_tokens(datacenter):
 
 
 def describe_conditions(options, level):
-    return identify_consul(options.consul) | {"level": level, "cores": len(os.sched_getaffinity(0)), "group": key_exchange.GROUP,
-                                              "seconds": options.seconds, "rounds": options.rounds}
+    return identify_ours() | identify_consul(options.consul) | {
+        "level": level, "cores": len(os.sched_getaffinity(0)), "group": key_exchange.GROUP,
+        "seconds": options.seconds, "rounds": options.rounds}
 
 
 def read_memory(datacenters, kind):
