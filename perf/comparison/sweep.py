@@ -3,7 +3,7 @@ import concurrent.futures, contextlib, http.client, os, sys
 from . import datacenter as data, heap, key_exchange
 from .generators import Request, WrongResponse
 from .secured import HTTPS_PORT, METRICS
-from .servers import identify_consul, settle
+from .servers import identify_consul, identify_ours, settle
 from .workloads import SETS, WEB
 
 
@@ -78,8 +78,9 @@ def resolve_tokens(datacenter):
 
 
 def describe_conditions(options, level):
-    return identify_consul(options.consul) | {"level": level, "cores": len(os.sched_getaffinity(0)), "group": key_exchange.GROUP,
-                                              "seconds": options.seconds, "rounds": options.rounds}
+    return identify_ours() | identify_consul(options.consul) | {
+        "level": level, "cores": len(os.sched_getaffinity(0)), "group": key_exchange.GROUP,
+        "seconds": options.seconds, "rounds": options.rounds}
 
 
 def read_memory(datacenters, kind):
@@ -88,7 +89,7 @@ def read_memory(datacenters, kind):
 
 
 def run(names, options, programs):
-    """Returns the conditions, each workload's result (None if it failed), and after the whole production set, the memory and watchers."""
+    """Returns the conditions, each workload's result (None if it failed), and after the whole production set, the memory."""
     with contextlib.ExitStack() as stack:
         ours, consul = programs
         datacenters = [stack.enter_context(data.Datacenter(ours, options.level, **METRICS)),
@@ -112,5 +113,4 @@ def run(names, options, programs):
             if name == "production" and not options.workloads:
                 results["megabytes"] = read_memory(datacenters, "VmRSS")
                 results["private_megabytes"] = read_memory(datacenters, "RssAnon")
-                results["watcher_bytes"] = [heap.measure_watcher(datacenter) for datacenter in datacenters]
     return results
