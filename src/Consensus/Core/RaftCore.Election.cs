@@ -59,9 +59,10 @@ internal sealed partial class RaftCore
 
     private bool TryVote(TimeSpan now, VoteRequest request)
     {
+        // A repeated request is checked too: a former leader that has lost its data may stand in the same term again.
+        if (!IsUpToDate(request.LastLogIndex, request.LastLogTerm)) return false;
         HardState state = _log.HardState;
         if (state.VoteTerm == request.Term && state.VotedFor.Length > 0) return state.VotedFor == request.Candidate;
-        if (!IsUpToDate(request.LastLogIndex, request.LastLogTerm)) return false;
         _log.SetHardState(new HardState(Term, request.Term, request.Candidate));
         LastContact = now;
         return true;

@@ -139,6 +139,14 @@ public class ElectionTests
     }
 
     [Fact]
+    public void Vote_is_not_repeated_for_a_candidate_that_has_lost_its_log()
+    {
+        CoreFixture fixture = new(CoreFixture.Holding(Three, 1));
+        Assert.True(fixture.RequestVote(new VoteRequest(5, "b:8300", 1, 1)).Granted);
+        Assert.False(fixture.RequestVote(new VoteRequest(5, "b:8300", 0, 0)).Granted);
+    }
+
+    [Fact]
     public void A_vote_is_granted_only_when_durable_and_denied_if_the_write_fails()
     {
         CoreFixture fixture = new(CoreFixture.Holding(Three, 1));
