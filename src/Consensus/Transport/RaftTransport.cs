@@ -30,13 +30,16 @@ public sealed class RaftTransport : IRaftTransport, IAsyncDisposable
 
     /// <summary>
     /// Serves an incoming Raft connection on the <see cref="RaftThread"/> until it ends. A connection that arrives before the node has
-    /// started waits for the node. The caller closes the connection afterwards.
+    /// started waits for the node, but no longer than the peer waits for a reply. The caller closes the connection afterwards.
     /// </summary>
-    public async Task ServeAsync(TcpConnection connection)
+    /// <param name="stopping">Ends the wait for the node.</param>
+    public async Task ServeAsync(TcpConnection connection, CancellationToken stopping = default)
     {
         ArgumentNullException.ThrowIfNull(connection);
         Log.RaftConnectionAccepted(_settings.Logger, connection.RemoteEndPoint);
-        if (await _started.Task.ConfigureAwait(false) is not { } inbox) return;
+        Task started = _started.Task.WaitAsync(_settings.Timeout, _settings.Timers.Time, stopping);
+        await started.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!started.IsCompletedSuccessfully || await _started.Task.ConfigureAwait(false) is not { } inbox) return;
         await RaftThread.Poller.EnterAsync();
         connection.UsePoller(RaftThread.Poller);
         RaftConnection serving = new(connection, inbox, _settings);

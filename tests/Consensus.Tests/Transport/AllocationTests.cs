@@ -24,7 +24,7 @@ public sealed class AllocationTests
         await using RaftTransport sending = Transports.New(timers);
         ((IRaftTransport)receiving).Start(receiver);
         ((IRaftTransport)sending).Start(sender);
-        await using RaftPort port = new(timers, receiving.ServeAsync);
+        await using RaftPort port = new(timers, connection => receiving.ServeAsync(connection));
         LogEntry entry = new(1, 1, EntryType.Command, new byte[512]);
         PeerRequest request = new(
             new RaftServer(Suffrage.Voter, "p", port.Address), new AppendRequest(1, "10.0.0.1:8300", 0, 0, [entry], 1, 0));

@@ -56,7 +56,7 @@ public sealed class GreetingTests : IDisposable
         await using RaftTransport receiving = Transports.New(_timers, peers: new TestPeerPolicy("a"));
         await using RaftTransport sending = Transports.New(_timers, peers: sender);
         ((IRaftTransport)receiving).Start(responding);
-        port.Serve = receiving.ServeAsync;
+        port.Serve = connection => receiving.ServeAsync(connection);
         ((IRaftTransport)sending).Start(requester);
         var append = new PeerRequest(new(Suffrage.Voter, "p", port.Address), new AppendRequest(3, Sender, 1, 1, [], 0, 1, Heartbeat: false));
         ((IRaftTransport)sending).Send(append);
@@ -84,7 +84,7 @@ public sealed class GreetingTests : IDisposable
         await using RaftTransport receiving = Transports.New(_timers, peers: receiver);
         await using RaftTransport sending = Transports.New(_timers, peers: new TestPeerPolicy(""));
         ((IRaftTransport)receiving).Start(responding);
-        port.Serve = receiving.ServeAsync;
+        port.Serve = connection => receiving.ServeAsync(connection);
         ((IRaftTransport)sending).Start(requester);
         var append = new PeerRequest(new(Suffrage.Voter, "p", port.Address), new AppendRequest(3, Sender, 1, 1, [], 0, 1, Heartbeat: false));
         ((IRaftTransport)sending).Send(append);
@@ -111,7 +111,7 @@ public sealed class GreetingTests : IDisposable
         await using RaftTransport receiving = Transports.New(_timers, peers: receiver);
         await using RaftTransport sending = Transports.New(_timers, peers: sender);
         ((IRaftTransport)receiving).Start(responding);
-        port.Serve = receiving.ServeAsync;
+        port.Serve = connection => receiving.ServeAsync(connection);
         ((IRaftTransport)sending).Start(requester);
         RaftServer peer = new(Suffrage.Voter, "p", port.Address);
         RaftRequest[] requests =

@@ -43,7 +43,7 @@ internal sealed class LiveServer : IAsyncDisposable
             Logger = _logger,
             Timeout = TimeSpan.FromSeconds(2),
         });
-        _port.Serve = Transport.ServeAsync;
+        _port.Serve = connection => Transport.ServeAsync(connection);
         Node = new RaftNode(Options, Log, Snapshots, Machine, timers, TimeProvider.System, _logger, Transport);
     }
 

@@ -55,7 +55,7 @@ public sealed class PreVoteTests : AsyncDisposableTest
         _port.Serve = static _ => Task.CompletedTask;
         _port.Cut();
         await FailAsync(1);
-        _port.Serve = newer.ServeAsync;
+        _port.Serve = connection => newer.ServeAsync(connection);
         Assert.Equal(new PreVoteResponse(8, Granted: false), await QueryAsync(2));
         Assert.Equal(new PreVoteResponse(8, Granted: false), await QueryAsync(3));
     }

@@ -54,7 +54,7 @@ public sealed class RecordedRequestTests : IDisposable
         await using RaftPort port = new(_timers);
         await using RaftTransport transport = Transports.New(_timers);
         ((IRaftTransport)transport).Start(inbox);
-        port.Serve = transport.ServeAsync;
+        port.Serve = connection => transport.ServeAsync(connection);
 
         using RawPeer peer = await RawPeer.DialAsync(port.Port);
         await peer.SendAsync(recorded.Request);

@@ -29,7 +29,7 @@ public sealed class SenderTests : AsyncDisposableTest
         _port = new RaftPort(_timers);
         _receiving = Transports.New(_timers);
         ((IRaftTransport)_receiving).Start(_receiver);
-        _port.Serve = _receiving.ServeAsync;
+        _port.Serve = connection => _receiving.ServeAsync(connection);
         _sending = NewSender(TimeSpan.FromSeconds(20));
         _receiver.Handler = static request => request switch
         {

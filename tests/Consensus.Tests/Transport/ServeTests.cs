@@ -22,7 +22,7 @@ public sealed class ServeTests : AsyncDisposableTest
         _port = new RaftPort(_timers);
         _transport = Transports.New(_timers);
         ((IRaftTransport)_transport).Start(_inbox);
-        _port.Serve = _transport.ServeAsync;
+        _port.Serve = connection => _transport.ServeAsync(connection);
     }
 
     public static TheoryData<string> Garbage => new()
@@ -37,6 +37,17 @@ public sealed class ServeTests : AsyncDisposableTest
         await _transport.DisposeAsync();
         await _port.DisposeAsync();
         _timers.Dispose();
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Wait_for_the_node_ends_at_a_stop_or_at_the_timeout(bool stops)
+    {
+        await using RaftTransport unstarted = Transports.New(_timers, timeout: stops ? TimeSpan.FromHours(1) : TimeSpan.FromSeconds(0.05));
+        _port.Serve = connection => unstarted.ServeAsync(connection, new CancellationToken(canceled: stops));
+        using RawPeer peer = await RawPeer.DialAsync(_port.Port);
+        Assert.True(await peer.IsClosedAsync());
     }
 
     [Theory]

@@ -29,7 +29,7 @@ public sealed class SnapshotSendTests : AsyncDisposableTest
         _port = new RaftPort(_timers);
         _receiving = Transports.New(_timers);
         ((IRaftTransport)_receiving).Start(_receiver);
-        _port.Serve = _receiving.ServeAsync;
+        _port.Serve = connection => _receiving.ServeAsync(connection);
         _sending = Transports.New(_timers, snapshots: _store, timeout: TimeSpan.FromSeconds(20));
         ((IRaftTransport)_sending).Start(_sender);
         _receiver.Handler = static request => new AppendResponse(request.Term, 0, Success: true);

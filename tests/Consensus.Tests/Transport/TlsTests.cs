@@ -31,7 +31,7 @@ public sealed class TlsTests : IDisposable
                 ? new VoteResponse(request.Term, Granted: true)
                 : new AppendResponse(request.Term, 0, Success: true),
         });
-        await using RaftPort port = new(_timers, receiving.ServeAsync, tls: serverFiles.Load(Strict));
+        await using RaftPort port = new(_timers, connection => receiving.ServeAsync(connection), tls: serverFiles.Load(Strict));
         await using RaftTransport sending = Transports.New(_timers, tls: callerFiles.Load(Strict));
         ((IRaftTransport)sending).Start(inbox);
         RaftServer peer = new(Suffrage.Voter, "p", port.Address);

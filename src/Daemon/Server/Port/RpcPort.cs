@@ -165,6 +165,6 @@ internal sealed class RpcPort : IProtocolHandlers, IAsyncDisposable
     Task IProtocolHandlers.OnRaftAsync(TcpConnection connection)
     {
         _metrics.IncrCounter(RpcMetricNames.RaftHandoff);
-        return _raft.ServeAsync(connection);
+        return _raft.ServeAsync(connection, _stopping.Token);
     }
 }
