@@ -15,7 +15,7 @@ internal static class ImportCheck
 
     private const string DataRemedy = ConsulDirectory.Remedy + ". If that fails too, copy this server's identity to a new data_dir with "
         + "\"consul-fast migrate check -copy-to\", and start there: the server receives the state from a running cluster, or restores it "
-        + "with -restore=backup.snap";
+        + "with -restore=backup.snap. Servers that wait for this one import without it once their raft/peers.json omits it";
 
     /// <param name="restores">Whether the server has <c>-restore</c>.</param>
     /// <returns>The servers of Consul's Raft configuration if the import is pending; otherwise null.</returns>
@@ -35,17 +35,18 @@ internal static class ImportCheck
         }
 
         using ConsulDirectory consul = Explain(directory, () => ConsulDirectory.Open(standard), isImported: stage != ImportStage.Pending);
-        if (stage == ImportStage.Pending) return consul.ReadServers();
+        if (stage == ImportStage.Pending) return ReadServers(directory, consul);
         if (record is null) throw RejectTwoHistories(directory, "no import is recorded");
         if ((record.Term, record.Index) != (consul.Position.Term, consul.Position.Index))
         {
+            string shorter = consul.Position.Index < record.Index ? "; a shorter log may be that of a new, empty cluster" : "";
             throw RejectTwoHistories(directory, $"Consul has run since the import (its log ended at term {record.Term}, index "
-                + $"{record.Index}, and now ends at term {consul.Position.Term}, index {consul.Position.Index})");
+                + $"{record.Index}, and now ends at term {consul.Position.Term}, index {consul.Position.Index}{shorter})");
         }
 
         // A server with peers receives the state from them again.
         if (stage == ImportStage.Done || record.Status == ImportStatus.Following) return null;
-        if (consul.ReadServers().Servers.Any(server => server.Id != record.Importer && server.Suffrage == Suffrage.Voter)) return null;
+        if (ListVoters(ReadServers(directory, consul)).Any(id => id != record.Importer)) return null;
         throw Reject(directory, $"it was imported before, but {imported}, which has the writes since, has lost its data",
             $"Put that directory back, or move {standard} out of data_dir to start empty, in a running cluster or with -restore. To "
             + $"import Consul's data again and lose those writes, delete {ImportRecord.GetPath(directory)}");
@@ -107,6 +108,18 @@ internal static class ImportCheck
         + $"writes that only the other has are lost. To continue with Consul.Fast's, move {DataLayout.StandardDirectory(directory)} out of "
         + $"data_dir. To import Consul's, move {DataLayout.ImportedDirectory(directory)} and {ImportRecord.GetPath(directory)} out");
 
+    private static ClusterConfiguration ReadServers(string directory, ConsulDirectory consul)
+    {
+        try
+        {
+            return consul.ReadServers();
+        }
+        catch (InvalidDataException ex)
+        {
+            throw Reject(directory, ex.Message, $"Correct or delete {consul.PeersFile}");
+        }
+    }
+
     private static ImportRecord? ReadRecord(string directory)
     {
         try
@@ -115,7 +128,9 @@ internal static class ImportCheck
         }
         catch (InvalidDataException ex)
         {
-            throw new ConfigException($"{ex.Message}. Put back a copy of it, or delete it and set api_version in the configuration", ex);
+            throw new ConfigException(
+                $"{ex.Message}. Put back a copy of it, or delete it and set api_version in the configuration. Without the file, a server "
+                + "that has both raft and raft-fast asks you to choose one", ex);
         }
     }
 }

@@ -32,8 +32,10 @@ internal sealed record ServerRaft(
             ReplayEnd = storage.Log.LastIndex,
         };
         var fence = new ServerFence(agent.Cluster, config.Node.Name, storage.DirectoryName);
+        // Level 1 excludes Consul. A server that went back to it has forgotten its votes and the entries that it acknowledged since.
+        int minPeerLevel = storage.IsImported ? 1 : 0;
         var peers = new RaftPeerPolicy(
-            agent.Cluster, fence, () => storage.Level, () => node.Value, network.Servers, network.Probe, agent.Time,
+            agent.Cluster, fence, () => Math.Max(storage.Level, minPeerLevel), () => node.Value, network.Servers, network.Probe, agent.Time,
             isRestored: config.Server.Restore.Length > 0 || storage.AwaitsImport);
         var transport = new RaftTransport(new()
         {

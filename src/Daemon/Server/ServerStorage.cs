@@ -38,6 +38,9 @@ internal sealed class ServerStorage : IDisposable
     /// <summary>Whether Consul's data was there at the start, but no state of this server. Such a server never bootstraps.</summary>
     public bool AwaitsImport { get; private init; }
 
+    /// <summary>Whether this server has started on Consul's data directory, now or earlier.</summary>
+    public bool IsImported { get; private init; }
+
     /// <summary>The name of the Raft directory in the data directory, for messages.</summary>
     public string DirectoryName => Path.GetFileName(_directory) ?? "raft";
 
@@ -85,6 +88,7 @@ internal sealed class ServerStorage : IDisposable
             return new ServerStorage(wrapLog?.Invoke(log) ?? log, snapshots, directory, held)
             {
                 AwaitsImport = DataLayout.GetStage(config.Node.DataDir) is ImportStage.Pending or ImportStage.Following,
+                IsImported = directory == DataLayout.ImportedDirectory(config.Node.DataDir),
             };
         }
         catch

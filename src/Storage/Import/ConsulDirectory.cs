@@ -72,6 +72,17 @@ public sealed class ConsulDirectory : IDisposable
     /// <summary>Returns the last Raft configuration, or the servers of <see cref="PeersFile"/> if that file exists.</summary>
     public ClusterConfiguration ReadServers() => File.Exists(PeersFile) ? PeersRecovery.ReadFile(PeersFile) : _servers;
 
+    /// <summary>Returns a warning if <see cref="PeersFile"/> omits voters, or else null.</summary>
+    public string? DescribeReplacedVoters()
+    {
+        ClusterConfiguration chosen = ReadServers();
+        string[] voters = [.. from server in _servers.Servers where server.Suffrage == Suffrage.Voter select server.Id];
+        string[] omitted = [.. voters.Where(id => !chosen.IsVoter(id))];
+        if (omitted.Length == 0) return null;
+        string risk = 2 * omitted.Length < voters.Length ? "" : "; the others are not a quorum, so acknowledged writes may be lost";
+        return $"{PeersFile} omits {omitted.Length} of Consul's {voters.Length} voters ({string.Join(", ", omitted)}){risk}";
+    }
+
     /// <summary>Returns the highest Consul version among the servers, or null if the catalog has none.</summary>
     public Version? FindVersion()
     {

@@ -30,6 +30,11 @@ public sealed class ImportTests
         await agent.RestartAsync();
         Assert.Equal("later", (await agent.Api.Get("/v1/kv/app/last?raw")).Expect(200).Text);
         Assert.Equal("1.21.4", (await agent.Api.Get("/v1/agent/self")).Json.GetProperty("Config").GetProperty("Version").GetString());
+
+        await agent.KillAsync();
+        Directory.Delete(Path.Combine(data, "raft-fast"), recursive: true);
+        await agent.RestartAsync();
+        Assert.Contains("its Raft data is gone, so it starts empty", agent.Output.Text);
     }
 
     [Fact]
@@ -68,6 +73,16 @@ public sealed class ImportTests
         using Agent agent = Agent.Launch(CreateOptions(Extract()) with { Flags = [flag] });
         Assert.Equal(1, await agent.WaitForExit());
         Assert.Contains(error, agent.Output.Text);
+    }
+
+    [Fact]
+    public async Task Invalid_peers_file_is_named_with_its_remedy()
+    {
+        string data = Extract(), peers = Path.Combine(data, "raft", "peers.json");
+        await File.WriteAllTextAsync(peers, "[");
+        using Agent agent = Agent.Launch(CreateOptions(data));
+        Assert.Equal(1, await agent.WaitForExit());
+        Assert.Contains($"Correct or delete {peers}", agent.Output.Text);
     }
 
     [Fact]

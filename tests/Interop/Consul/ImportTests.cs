@@ -67,6 +67,8 @@ public sealed class ImportTests : IDisposable
         Assert.Contains("Migrate without an outage", servers[0].Output.Text, StringComparison.Ordinal);
         await UntilMoreWritesAsync();
 
+        // Consul's leader has connected to the waiting server by now, which must not delay its stop.
+        await ReplaceAsync(servers[0]);
         await ReplaceAsync(servers[1]);
         await _cluster.UntilLoggedAsync(servers[0], "Consul is still running on s3;");
         CommandResult doctor = await servers[0].Run("doctor");
@@ -85,7 +87,7 @@ public sealed class ImportTests : IDisposable
         }
     }
 
-    /// <summary>At state level 0, the returning server may take part in elections, so its log must rank below the imported one.</summary>
+    /// <summary>Even at state level 0, the returning server must take no part, because it has forgotten its votes and entries.</summary>
     [PeerFact(ConsulAgent.Name)]
     public async Task Server_that_goes_back_alone_overwrites_nothing()
     {
@@ -103,6 +105,9 @@ public sealed class ImportTests : IDisposable
         foreach (Agent server in servers[1..]) Restart(server, asConsul: false);
         await _cluster.PutAsync(servers[1], "/v1/kv/later");
         await _cluster.AssertCompleteAsync(servers[1], _cluster.AcknowledgedCount);
+        await _cluster.UntilAsync(
+            async () => (await servers[1].Run("doctor", $"-token={Root}")).Out.Contains("replaced them: s1.", StringComparison.Ordinal),
+            "the finding of doctor");
     }
 
     private Task UntilMoreWritesAsync()

@@ -28,7 +28,7 @@ internal sealed class ImportedCluster : IDisposable
     public int AcknowledgedCount => _acknowledged.Count;
 
     private string Logs => string.Concat(_agents.Select(static agent =>
-        $"\n--- {agent.Name}\n{string.Join('\n', agent.Output.Text.Split('\n').TakeLast(25))}"));
+        $"\n--- {agent.Name}\n{string.Join('\n', agent.Output.Text.Split('\n').TakeLast(80))}"));
 
     /// <summary>Starts the agents, and acquires a lock through the client.</summary>
     /// <param name="environment">Variables for the servers, which Consul ignores.</param>
@@ -124,7 +124,8 @@ internal sealed class ImportedCluster : IDisposable
     public async Task AssertCompleteAsync(Agent agent, int count)
     {
         JsonElement keys = (await RetryAsync(agent, HttpMethod.Get, "/v1/kv/load/?keys&consistent")).Json;
-        Assert.Empty(_acknowledged.Take(count).Except(keys.EnumerateArray().Select(static key => key.GetString())));
+        string?[] lost = [.. _acknowledged.Take(count).Except(keys.EnumerateArray().Select(static key => key.GetString()))];
+        Assert.True(lost.Length == 0, $"{agent.Name} lacks {lost.Length} of {count} keys, first {lost.FirstOrDefault()}{Logs}");
         AssertLock(await RetryAsync(agent, HttpMethod.Get, "/v1/kv/lock"));
     }
 
@@ -134,7 +135,7 @@ internal sealed class ImportedCluster : IDisposable
     }
 
     private static int CountVoters(JsonElement configuration) =>
-        configuration.GetProperty("Servers").EnumerateArray().Count(static each => each.GetProperty("Voter").GetBoolean());
+        configuration.GetProperty("Servers"u8).EnumerateArray().Count(static each => each.GetProperty("Voter").GetBoolean());
 
     private void AssertLock(AgentResponse read) => Assert.Equal(_session, read.Expect(200).Json[0].GetProperty("Session").GetString());
 

@@ -132,6 +132,7 @@ public sealed class ConsulDirectoryTests : IDisposable
         File.WriteAllText(Path.Combine(Raft, "peers.json"), """[{"id":"a","address":"10.0.0.1:8300"}]""");
         using ConsulDirectory consul = ConsulDirectory.Open(Raft);
         Assert.Equal(new RaftServer(Suffrage.Voter, "a", "10.0.0.1:8300"), Assert.Single(consul.ReadServers().Servers));
+        Assert.Matches("omits 3 of Consul's 3 voters .* writes may be lost", consul.DescribeReplacedVoters());
     }
 
     [Fact]

@@ -32,9 +32,11 @@ internal sealed class GossipMember(JsonElement item, bool isWan = false)
 
     public bool IsReadReplica => _member.IsReadReplica;
 
+    public bool IsConsulServer => IsServer && !_member.IsConsulFast && !HasCluster;
+
     /// <summary>Whether the member is a Consul server that cannot share a Raft cluster with Consul.Fast.</summary>
     public bool IsNewerConsulServer =>
-        IsServer && !_member.IsConsulFast && BuildVersion.TryFind(_member.Build, out string version)
+        IsConsulServer && BuildVersion.TryFind(_member.Build, out string version)
         && BuildVersion.IsAtLeast(version, BuildVersion.FirstWithNewerLog);
 
     /// <summary>Whether the member is a server that advertises the ID of a formed cluster.</summary>

@@ -75,6 +75,7 @@ internal sealed class ConsulData
         {
             string name = Path.Combine(directory, Path.GetFileName(path));
             if (name is "serf" or "services" or "services/configs" or "checks" or "checks/state") ReadDirectory(name);
+            else if (name == "raft" && Directory.Exists(path)) _ = Access(path, Directory.GetFileSystemEntries);
             else if (name == SerfSnapshotFile) IsMember = HasMembers(Access(path, File.ReadAllLines));
             else if (name == ForeignData.ServerMetadataFile) HasServerMetadata = true;
             else if (IsPortable(name) && !Directory.Exists(path)) _files[name] = Access(path, File.ReadAllBytes);

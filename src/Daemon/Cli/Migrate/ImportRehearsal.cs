@@ -43,6 +43,7 @@ internal sealed record ImportRehearsal(ImportOutcome Outcome, string Text, Clust
         ScratchState state = ScratchState.Restore(replayed.State, compatibility.Observe);
         ImportCheck.CheckLevel(directory, state.Level, maxStateLevel);
         string[] notes = [.. replayed.Warnings, .. replayed.Notes, .. state.Warnings, .. compatibility.Warnings, .. compatibility.Notes];
+        if (consul.DescribeReplacedVoters() is { } replaced) notes = [replaced, .. notes];
         return new(
             ImportOutcome.Starts, $"can be imported, up to its last entry: term {consul.Position.Term}, index {consul.Position.Index}",
             new ClusterInspection(compatibility, compatibility.Error, [.. notes.Distinct()]));

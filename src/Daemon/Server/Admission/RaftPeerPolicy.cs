@@ -11,11 +11,11 @@ namespace Consul.Fast.Daemon.Server.Admission;
 /// send no cluster ID. Once this server has one, it accepts such a peer only if the peer is in its own configuration or in that of
 /// another member, which covers a leader that was added while this server was down. Thread safe.
 /// </summary>
-/// <param name="appliedLevel">Returns the highest state level that this server has applied.</param>
+/// <param name="requiredLevel">Returns the state level that a peer must support.</param>
 /// <param name="consensus">A function, because the Raft node is created after its transport.</param>
 /// <param name="isRestored">Whether the log may begin with a user's snapshot, which needs protection before the cluster has an ID.</param>
 internal sealed class RaftPeerPolicy(
-    ClusterIdentity cluster, ServerFence fence, Func<int> appliedLevel, Func<IConsensus> consensus, ServerLookup servers,
+    ClusterIdentity cluster, ServerFence fence, Func<int> requiredLevel, Func<IConsensus> consensus, ServerLookup servers,
     IServerProbe probe, TimeProvider time, bool isRestored = false) : IRaftPeerPolicy
 {
     private static readonly TimeSpan s_probeTimeout = TimeSpan.FromSeconds(3);
@@ -40,7 +40,7 @@ internal sealed class RaftPeerPolicy(
 
     public int Level => StateFeature.SupportedLevel;
 
-    public int RequiredLevel => appliedLevel();
+    public int RequiredLevel => requiredLevel();
 
     public string? CheckUnidentifiedPeer(string address)
     {

@@ -47,6 +47,7 @@ internal sealed class ConsulImport : IDisposable
             throw;
         }
 
+        if (consul.DescribeReplacedVoters() is { } replaced) ImportLog.Warning(logger, replaced);
         foreach (string warning in state.Warnings.Concat(state.Notes).Union(_snapshot.Warnings)) ImportLog.Warning(logger, warning);
         if (_snapshot.UsesMesh && !config.Connect.Enabled) ImportLog.Warning(logger, SnapshotCompatibility.MeshDisabled);
         if (_snapshot.UsesPeering && !config.Connect.PeeringEnabled) ImportLog.Warning(logger, SnapshotCompatibility.PeeringDisabled);
@@ -71,7 +72,7 @@ internal sealed class ConsulImport : IDisposable
     /// <exception cref="ConfigException">The data cannot be imported exactly. The message has the cause and the remedy.</exception>
     public static Task<ConsulImport?> OpenAsync(
         AgentConfig config, ServerStorage storage, ILogger logger, CancellationToken cancellation) =>
-        ServerStorage.IsOnDisk(config) && storage.TemporaryDirectory == DataLayout.ImportedDirectory(config.Node.DataDir)
+        storage.IsImported
             ? s_files.RunAsync(() => ImportCheck.Explain(config.Node.DataDir, () => Open(config, storage, logger, cancellation)))
             : Task.FromResult<ConsulImport?>(null);
 
@@ -149,6 +150,7 @@ internal sealed class ConsulImport : IDisposable
         if (record.Status == ImportStatus.Importing && storage.HasData) Write(directory, record with { Status = ImportStatus.Imported });
         string consul = DataLayout.StandardDirectory(directory), peers = Path.Combine(consul, "peers.json");
         if (DataLayout.HasConsulData(directory)) ImportLog.AlreadyImported(logger, consul, record.Index);
+        else if (!storage.HasData) ImportLog.StateMissing(logger, storage.TemporaryDirectory);
         if (File.Exists(peers)) ImportLog.PeersIgnored(logger, peers, storage.TemporaryDirectory);
     }
 

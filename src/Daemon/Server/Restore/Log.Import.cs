@@ -28,4 +28,8 @@ internal static partial class ImportLog
 
     [LoggerMessage(5887, LogLevel.Warning, "ignoring {Path}; since the import, a recovery reads peers.json from {Directory}")]
     public static partial void PeersIgnored(ILogger logger, string path, string directory);
+
+    [LoggerMessage(5888, LogLevel.Warning,
+        "this server has taken part in an import, but its Raft data is gone, so it starts empty: path={Path}")]
+    public static partial void StateMissing(ILogger logger, string path);
 }

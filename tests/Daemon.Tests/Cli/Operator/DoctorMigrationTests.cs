@@ -12,11 +12,14 @@ public sealed class DoctorMigrationTests
     [InlineData("1.16.3:abc", 4, "c1", false)]
     [InlineData("1.16.3:abc", 1, "", false)]
     [InlineData("1.10.12:abc", 1, "c1", false)]
-    public async Task Newer_Consul_server_beside_a_formed_cluster_must_be_stopped(string build, int status, string cluster, bool isReported)
+    [InlineData("1.10.12:abc", 1, "c1", true, "m,2,9,0")]
+    public async Task Old_server_beside_a_formed_cluster_must_be_stopped(
+        string build, int status, string cluster, bool isReported, string import = "")
     {
         using StubAgent agent = CreateAgent(Voter("s1"), """{"ID":"old","Node":"old","Status":"alive","Error":"refused"}""")
             .Respond("GET /v1/agent/members", $$"""
-                [{"Name":"s1","Status":1,"Tags":{"role":"consul","build":"1.21.0:","consul_fast":"0.4.0","cluster":"{{cluster}}"} },
+                [{"Name":"s1","Status":1,"Tags":{"role":"consul","build":"1.21.0:","consul_fast":"0.4.0",
+                  "cluster":"{{cluster}}","cf_import":"{{import}}"} },
                  {"Name":"app","Status":1,"Tags":{"role":"node","build":"1.16.3:abc"} },
                  {"Name":"old","Status":{{status}},"Tags":{"role":"consul","build":"{{build}}"} }]
                 """);

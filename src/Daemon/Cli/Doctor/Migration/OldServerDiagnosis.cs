@@ -1,8 +1,8 @@
 namespace Consul.Fast.Daemon.Cli.Doctor;
 
 /// <summary>
-/// Finds servers of Consul 1.11 and later that run beside the cluster that replaced them. The check uses only the agent's gossip pool,
-/// because a client agent may send its RPCs to either cluster.
+/// Finds Consul servers that run beside the cluster that replaced them: those of 1.11 and later, and after an import all of them. The check
+/// uses only the agent's gossip pool, because a client agent may send its RPCs to either cluster.
 /// </summary>
 internal sealed class OldServerDiagnosis(DoctorClient client, Diagnosis diagnosis)
 {
@@ -21,7 +21,9 @@ internal sealed class OldServerDiagnosis(DoctorClient client, Diagnosis diagnosi
     {
         if (!client.IsLocalDatacenter || !diagnosis.IsSelected(Areas.Quorum)) return [];
         GossipMember[] alive = [.. (await client.ListLanAsync()).Members.Where(static each => each.IsAlive)];
-        return alive.Any(static each => each.HasCluster)
-            ? [.. alive.Where(static each => each.IsNewerConsulServer).Select(static each => each.Name).Order(StringComparer.Ordinal)] : [];
+        if (!alive.Any(static each => each.HasCluster)) return [];
+        bool isImported = alive.Any(static each => each.HasCluster && each.HasImport);
+        IEnumerable<GossipMember> old = alive.Where(each => isImported ? each.IsConsulServer : each.IsNewerConsulServer);
+        return [.. old.Select(static each => each.Name).Order(StringComparer.Ordinal)];
     }
 }

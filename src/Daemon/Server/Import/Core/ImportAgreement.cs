@@ -14,10 +14,11 @@ namespace Consul.Fast.Daemon.Server.Import.Core;
 /// <param name="configuration">The last Raft configuration of that log; null for a returning server, which never imports.</param>
 internal sealed class ImportAgreement(string id, ConsulPosition position, ClusterConfiguration? configuration)
 {
-    private const string IfLost = "If a server is permanently lost, list the others in raft/peers.json on each of them, and restart them";
+    private const string IfLost = "If a server is permanently lost, list the others in raft/peers.json on each of them, and restart them. "
+        + "Unless they are a quorum, writes may be lost";
 
     private const string WithoutOutage =
-        ". To keep the quorum instead, follow \"Migrate without an outage\" in docs/operate/migrate.md before you stop another server";
+        ". While Consul still has a quorum, you can instead follow \"Migrate without an outage\" in docs/operate/migrate.md";
 
     private readonly RaftServer[] _voters = [.. configuration?.Servers.Where(static server => server.Suffrage == Suffrage.Voter) ?? []];
 
