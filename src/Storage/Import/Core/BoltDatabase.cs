@@ -52,30 +52,15 @@ internal sealed class BoltDatabase
         }
     }
 
-    /// <summary>Ignores the time stamp, whose encoding depends on Consul's version.</summary>
     private static LogEntry Decode(Row row)
     {
         if (row.Key.Length != sizeof(ulong)) throw new InvalidDataException("a key of the log is not an index");
+        ulong index = ReadUInt64BigEndian(row.Key.Span);
         var reader = new MsgPackReader(row.Value.Span);
-        (ulong index, ulong term, byte type) = (0, 0, 0);
-        byte[]? data = null, extensions = null;
-        int fields = 0;
-        for (int left = reader.ReadMapHeader(); left > 0 && !reader.Failed; left--)
-        {
-            ReadOnlySpan<byte> key = reader.ReadKey();
-            fields += key.SequenceEqual("Data"u8) || key.SequenceEqual("Term"u8) || key.SequenceEqual("Type"u8) ? 1 : 0;
-            if (key.SequenceEqual("Data"u8)) data = reader.ReadBytes();
-            else if (key.SequenceEqual("Extensions"u8)) extensions = reader.ReadBytes();
-            else if (key.SequenceEqual("Index"u8)) index = reader.ReadUInt64();
-            else if (key.SequenceEqual("Term"u8)) term = reader.ReadUInt64();
-            else if (key.SequenceEqual("Type"u8)) type = reader.ReadByte();
-            else reader.Skip();
-        }
-
-        ulong expected = ReadUInt64BigEndian(row.Key.Span);
-        return reader.Failed || !reader.AtEnd || fields != 3 || index != expected
-            ? throw new InvalidDataException($"entry {expected} cannot be decoded")
-            : new LogEntry(index, term, (EntryType)type, data, extensions);
+        BoltEntry? entry = BoltEntryCodec.Read(ref reader);
+        return !reader.Failed && reader.AtEnd && entry is { Term: > 0, Type: <= byte.MaxValue } && entry.Index == index
+            ? new LogEntry(index, entry.Term, (EntryType)entry.Type, entry.Data, entry.Extensions)
+            : throw new InvalidDataException($"entry {index} cannot be decoded");
     }
 
     private Header? ReadHeader(long offset)

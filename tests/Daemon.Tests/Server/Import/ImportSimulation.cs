@@ -47,7 +47,7 @@ internal sealed class ImportSimulation
     public bool NeededOperator { get; private set; }
 
     /// <summary>Whether a leader of the imported cluster was elected while the faults lasted.</summary>
-    public bool MovedUnderFaults { get; private set; }
+    public bool MovedDuringFailures { get; private set; }
 
     private int VotersMin => _scenario == ImportScenario.LostServer ? 2 : 1;
 
@@ -56,7 +56,7 @@ internal sealed class ImportSimulation
         foreach (ModelHost host in _hosts) host.Start(Product.Consul);
         for (int steps = _random.Next(60); steps > 0; steps--) StepRaft(Pick());
         for (int steps = _random.Next(1500); steps > 0; steps--) Step();
-        MovedUnderFaults = _survivor is not null;
+        MovedDuringFailures = _survivor is not null;
         _isolated.Clear();
         if (Settle()) return;
         if (_scenario == ImportScenario.LostServer && _special is not null)

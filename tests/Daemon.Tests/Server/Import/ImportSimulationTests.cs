@@ -28,7 +28,7 @@ public sealed class ImportSimulationTests
             var simulation = new ImportSimulation(seed, scenario);
             if (Record.Exception(simulation.Run) is { } failure) Assert.Fail($"{scenario}, seed {seed}: {failure}");
             causes.UnionWith(simulation.Causes);
-            moved += simulation.MovedUnderFaults ? 1 : 0;
+            moved += simulation.MovedDuringFailures ? 1 : 0;
             repaired += simulation.NeededOperator ? 1 : 0;
         }
 

@@ -15,7 +15,7 @@ internal static class ImportDiagnosis
         if (error is null || !ImportTag.IsWaiting(error)) return false;
         int start = error.IndexOf(Start, StringComparison.Ordinal);
         // The client puts the response's body in parentheses.
-        diagnosis.AddCause(Areas.Quorum, start < 0 || !error.EndsWith(')') ? error : error[(start + Start.Length)..^1].TrimEnd());
+        diagnosis.AddCause(Areas.Quorum, start < 0 ? error : error[(start + Start.Length)..].TrimEnd(')', '\n'));
         return true;
     }
 }
