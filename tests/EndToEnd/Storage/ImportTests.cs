@@ -153,7 +153,8 @@ public sealed class ImportTests
             }
 
             Assert.Equal(1, await exit);
-            Assert.Contains("no space left on device", full.Output.Text, StringComparison.OrdinalIgnoreCase);
+            // The portable platform reports a failed preallocation in the runtime's words.
+            Assert.Matches("[Nn]o space left on device|the disk was full", full.Output.Text);
             Assert.InRange(++failures, 1, 20);
         }
 
