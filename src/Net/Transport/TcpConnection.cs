@@ -99,7 +99,7 @@ public sealed class TcpConnection : IDuplexPipe, IAsyncDisposable
         try
         {
             if (_output is not null) await _output.FlushAsync();
-            if (Stream is SslStream tls) await tls.ShutdownAsync();
+            if (Stream is SslStream tls) await tls.SendCloseNotifyAsync();
             else _socket.Shutdown(SocketShutdown.Send);
         }
         catch (Exception exception) when (Transport.CloseReason.IsLoss(exception))

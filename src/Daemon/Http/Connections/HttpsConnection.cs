@@ -158,7 +158,7 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
         try
         {
             if (IsHandedOver) await Transport.Output.CompleteAsync();
-            await stream.ShutdownAsync().WaitAsync(CloseLimit);
+            await stream.SendCloseNotifyAsync().WaitAsync(CloseLimit);
         }
         catch (Exception ex) when (ex is TimeoutException or InvalidOperationException || CloseReason.IsLoss(ex))
         {

@@ -1,5 +1,6 @@
 using System.Net.Security;
 using System.Net.Sockets;
+using Consul.Fast.Net.Tls;
 
 namespace Consul.Fast.Daemon.Cli.Connect.Proxy;
 
@@ -18,7 +19,7 @@ internal static class Splice
         try
         {
             await from.Stream.CopyToAsync(to.Stream, broken.Token);
-            if (to.Stream is SslStream secure) await secure.ShutdownAsync();
+            if (to.Stream is SslStream secure) await secure.SendCloseNotifyAsync();
             to.Socket.Shutdown(SocketShutdown.Send);
         }
         catch (Exception ex) when (ex is IOException or SocketException or ObjectDisposedException or OperationCanceledException)
