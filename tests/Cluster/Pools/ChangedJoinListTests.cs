@@ -65,6 +65,23 @@ public sealed class ChangedJoinListTests
     });
 
     [Fact]
+    public Task List_is_checked_again_after_a_join_of_the_last_known_servers() => VirtualCluster.RunAsync(seed: 0, async cluster =>
+    {
+        (ClusterAgent blue, ClusterAgent green, ClusterAgent client) = await StartAsync(cluster);
+        string join = $"-retry-join={green.Address}";
+        await RestartAsync(client, join);
+        await cluster.UntilMemberAsync(client, blue, GossipStatus.Alive);
+
+        // The first attempt fails before the client has rejoined the members in its Serf snapshot.
+        cluster.Network.LimitUplink(client, bytesPerSecond: 5000);
+        await RestartAsync(client, join);
+        await cluster.Delay(TimeSpan.FromSeconds(5));
+        await green.StartAsync();
+        await cluster.UntilLoggedAsync(client, "belongs to another cluster");
+        await AssertStayedAsync(blue, green);
+    });
+
+    [Fact]
     public Task List_that_leads_to_the_same_cluster_later_is_confirmed() => VirtualCluster.RunAsync(seed: 0, async cluster =>
     {
         (ClusterAgent blue, _, ClusterAgent client) = await StartAsync(cluster);

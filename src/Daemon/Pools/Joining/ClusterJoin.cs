@@ -97,7 +97,7 @@ internal sealed class ClusterJoin(
         JoinConfig join = config.Join;
         var retryLan = new RetryJoin(new("LAN", join.RetryLan, join.RetryIntervalLan, join.RetryMaxLan), discovery, time, logger)
         {
-            Fallback = stop => LastServers?.JoinAsync(lan.RejoinAsync, stop) ?? Task.FromResult(0),
+            Fallback = JoinLastServersAsync,
         };
         var retryWan = new RetryJoin(new("WAN", join.RetryWan, join.RetryIntervalWan, join.RetryMaxWan), discovery, time, logger);
         Task ofLan = FormerMembers is { } former
@@ -158,6 +158,13 @@ internal sealed class ClusterJoin(
     }
 
     private JoinAttempt Guard(JoinAttempt join, bool confirms = true) => DeferredLeave?.Guard(join, confirms) ?? join;
+
+    /// <summary>Reports no joined server while the join list is unconfirmed, because a success would end the checks of that list.</summary>
+    private async Task<int> JoinLastServersAsync(CancellationToken cancellation)
+    {
+        int joined = LastServers is null ? 0 : await LastServers.JoinAsync(lan.RejoinAsync, cancellation).ConfigureAwait(false);
+        return DeferredLeave is { HasUnconfirmedList: true } ? 0 : joined;
+    }
 
     private async Task<JoinOutcome> JoinLanAsync(IReadOnlyList<string> addresses, CancellationToken cancellation)
     {

@@ -42,6 +42,9 @@ internal sealed class DeferredLeave(AgentConfig config, TimeProvider time, ILogg
     /// <inheritdoc cref="LineFile.Flushed"/>
     public Task Flushed => _file.Flushed;
 
+    /// <summary>Whether the join list has changed, and no join has shown yet that it leads to the agent's own cluster.</summary>
+    public bool HasUnconfirmedList => _retained is not null;
+
     private bool IsLeavingClient => !config.Server.Enabled && config.Node.LeaveOnTerminate;
 
     /// <summary>The state of a join list that has led to another cluster. It applies only while the settings stay the same.</summary>
