@@ -7,6 +7,8 @@ public sealed record ClusterConfiguration(IReadOnlyList<RaftServer> Servers)
 
     /// <summary>Returns true if <paramref name="id"/> may vote and become a candidate.</summary>
     public bool IsVoter(string id) => Servers.Any(s => s.Id == id && s.Suffrage == Suffrage.Voter);
+
+    public string[] ListVoterIds() => [.. from server in Servers where server.Suffrage == Suffrage.Voter select server.Id];
 }
 
 /// <param name="Suffrage">Whether the server is a voter.</param>

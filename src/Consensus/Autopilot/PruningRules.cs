@@ -7,7 +7,7 @@ public static class PruningRules
     public static bool KnowsQuorum(ClusterConfiguration configuration, IEnumerable<string> known)
     {
         ArgumentNullException.ThrowIfNull(configuration);
-        string[] voters = [.. from server in configuration.Servers where server.Suffrage == Suffrage.Voter select server.Id];
+        string[] voters = configuration.ListVoterIds();
         return voters.Intersect(known).Count() >= HealthRules.Quorum(voters.Length);
     }
 

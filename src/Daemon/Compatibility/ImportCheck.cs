@@ -46,7 +46,7 @@ internal static class ImportCheck
 
         // A server with peers receives the state from them again.
         if (stage == ImportStage.Done || record.Status == ImportStatus.Following) return null;
-        if (ListVoters(ReadServers(directory, consul)).Any(id => id != record.Importer)) return null;
+        if (ReadServers(directory, consul).ListVoterIds().Any(id => id != record.Importer)) return null;
         throw Reject(directory, $"it was imported before, but {imported}, which has the writes since, has lost its data",
             $"Put that directory back, or move {standard} out of data_dir to start empty, in a running cluster or with -restore. To "
             + $"import Consul's data again and lose those writes, delete {ImportRecord.GetPath(directory)}");
@@ -63,11 +63,11 @@ internal static class ImportCheck
     /// <summary>Returns why a server could never take part in an import, as the rest of a sentence about the data, or null.</summary>
     /// <param name="nodeId">See <see cref="FindNodeId"/>.</param>
     public static string? CheckVoters(ClusterConfiguration servers, string nodeId) =>
-        ListVoters(servers).Length == 0
+        servers.ListVoterIds().Length == 0
             ? "cannot be imported, because the server has never been in a cluster; move the raft directory out of data_dir"
         : nodeId.Length == 0
             ? "cannot be imported without the server's node ID; put the file node-id back, or set node_id. "
-                + $"The voters are [{string.Join(", ", ListVoters(servers))}]"
+                + $"The voters are [{string.Join(", ", servers.ListVoterIds())}]"
         : null;
 
     /// <exception cref="ConfigException">The state's content needs a higher level than the server allows.</exception>
@@ -77,9 +77,6 @@ internal static class ImportCheck
         throw Reject(directory, $"its {content.Name} need state level {content.Level}, but max_state_level is {maxStateLevel}",
             "Raise or remove max_state_level");
     }
-
-    public static string[] ListVoters(ClusterConfiguration servers) =>
-        [.. servers.Servers.Where(static server => server.Suffrage == Suffrage.Voter).Select(static server => server.Id)];
 
     /// <summary>Runs a step that reads Consul's data, and adds the remedy to its errors.</summary>
     /// <param name="isImported">Whether Consul's data is only read to compare its position.</param>

@@ -32,7 +32,7 @@ internal sealed class LeaveSequence(
 
     private ClusterConfiguration Configuration => consensus.Configuration.Configuration;
 
-    private string[] Voters => [.. from server in Configuration.Servers where server.Suffrage == Suffrage.Voter select server.Id];
+    private string[] Voters => Configuration.ListVoterIds();
 
     private bool SupportsTransfer => servers.All.All(static server => BuildVersion.IsAtLeast(server.Build, s_handOverSince));
 

@@ -76,7 +76,7 @@ public sealed class ConsulDirectory : IDisposable
     public string? DescribeReplacedVoters()
     {
         ClusterConfiguration chosen = ReadServers();
-        string[] voters = [.. from server in _servers.Servers where server.Suffrage == Suffrage.Voter select server.Id];
+        string[] voters = _servers.ListVoterIds();
         string[] omitted = [.. voters.Where(id => !chosen.IsVoter(id))];
         if (omitted.Length == 0) return null;
         string risk = 2 * omitted.Length < voters.Length ? "" : "; the others are not a quorum, so acknowledged writes may be lost";

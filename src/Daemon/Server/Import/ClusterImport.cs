@@ -55,7 +55,7 @@ internal sealed class ClusterImport(ServerContext server) : IAsyncDisposable
         {
             if (Config.Server.ReadReplica && replay.Servers.IsVoter(Config.Node.Id))
                 throw ImportCheck.Reject(Config.Node.DataDir, "this server is one of Consul's voters", "Set read_replica after the import");
-            if (ImportCheck.ListVoters(replay.Servers) is [var voter] && voter == Config.Node.Id)
+            if (replay.Servers.ListVoterIds() is [var voter] && voter == Config.Node.Id)
             {
                 await replay.StoreAloneAsync();
                 AnnounceMembership(replay.Position);
