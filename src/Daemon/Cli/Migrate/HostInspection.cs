@@ -147,7 +147,7 @@ internal sealed class HostInspection(ImportRehearsal? import = null)
         if (config.Server.Bootstrap && addresses.Length > 0)
             Add(Problem, Topic, StrayBootstrap);
         else if (config.Server.Bootstrap)
-            Add(Note, Topic, "this server bootstraps alone: only its own data directory, which it imports, has all of its writes");
+            Add(Note, Topic, "no other server can fill a new data directory: keep this one, or restore a snapshot");
         else if (addresses.Length == 0)
             Add(Note, Topic, "retry_join is not set; with a new data directory, the server must be told where the others are");
     }

@@ -105,7 +105,7 @@ internal sealed class MigrateCheckCommand : FlagCommand
         if (_copyTo.IsSet) Copy(data, context.Out);
         else if (import?.Outcome == ImportOutcome.InUse) PrintImportSteps(context.Out);
         else if (inspection.HasRaftData) PrintServerSteps(directory, inspection.NeedsSnapshot, context.Out);
-        else context.Out.WriteLine("Ready. Stop Consul, and start consul-fast as the same user with the same files.");
+        else context.Out.WriteLine("Ready. With Consul stopped, start consul-fast as the same user with the same files.");
         return ExitCode.Success;
     }
 
