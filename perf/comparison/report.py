@@ -112,7 +112,7 @@ def losses(results):
 
 def headline_rows(results):
     conditions = results["conditions"]
-    yield ["At saturation", f"Consul.Fast {conditions['version']}", describe_consul(conditions), "times less"]
+    yield ["At saturation", f"Consul.Fast {conditions['version']}", describe_consul(conditions), "times cheaper"]
     selected = [(description, result) for description, name in HEADLINE if (result := results["workloads"].get(name))]
     for description, result in [*selected, *losses(results)]:
         yield [f"CPU time: {description}", duration(result["ours"]), duration(result["consul"]), f"{result['ratio']:.1f}"]
