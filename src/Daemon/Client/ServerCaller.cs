@@ -78,10 +78,16 @@ internal sealed class ServerCaller(
     bool IServerFailover.TryLeave(RpcServerAddress server, Action? onStranded)
     {
         if (MayDropIds) return false;
+        if (pool.Liveness.IsSilent(server))
+        {
+            servers.ReportSilence(server);
+            return servers.HasBetter(server);
+        }
+
         // A server that is cut off from the leader replies to pings, but holds the RPC. Only a probe shows that.
-        if (pool.Liveness.IsSilent(server)) servers.ReportSilence(server);
-        else servers.RequestProbe(server);
-        return servers.HasBetter(server);
+        servers.RequestProbe(server);
+        // Behind a transfer, the probe cannot show that the server has recovered. The transfer ends, because new RPCs use the better one.
+        return servers.HasBetter(server) && !pool.Liveness.MayHaveBacklog(server);
     }
 
     /// <summary>Only the first attempt goes to the leader or to a read replica, so that retries fall back to the preferred voter.</summary>

@@ -279,6 +279,37 @@ public sealed class SilentServerTests
         (await write).Expect(200);
     });
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(2)]
+    public Task Large_write_is_sent_once_on_a_slow_link_after_an_outage(int secondsLater) => RunAsync(async (cluster, leader, _, client) =>
+    {
+        const int ValueBytes = 400_000;
+        ClusterAgent[] servers = cluster.RunningServers();
+        for (int i = 0; i < servers.Length; i++) cluster.Network.CutLink(servers[i], servers[(i + 1) % servers.Length]);
+        // These reads make the client agent find that all servers lag.
+        for (int i = 0; i < 16; i++) await Task.WhenAll(client.Api.Get("/v1/kv/a?stale"), cluster.Delay(TimeSpan.FromMilliseconds(500)));
+        cluster.Network.Heal();
+        await cluster.PutAsync(leader, "a", "recovered");
+        await cluster.Delay(TimeSpan.FromSeconds(secondsLater));
+
+        cluster.Network.LimitUplink(client, bytesPerSecond: 100_000);
+        long before = CountSent();
+        await ExpectWithinAsync(cluster, 5, client.Api.Put("/v1/kv/large", new byte[ValueBytes]));
+        Assert.InRange(CountSent() - before, ValueBytes, 1.1 * ValueBytes);
+
+        long CountSent() => servers.Sum(server => cluster.Network.GetRequestBytes(client, server));
+    });
+
+    [Fact]
+    public Task Large_write_on_a_slow_link_leaves_a_follower_that_is_cut_off() => RunAsync(async (cluster, _, server, client) =>
+    {
+        foreach (ClusterAgent other in cluster.RunningServers().Where(other => other != server)) cluster.Network.CutLink(server, other);
+        cluster.Network.LimitUplink(client, bytesPerSecond: 100_000);
+        // Each of the two uploads takes four seconds.
+        Assert.True(await ExpectWithinAsync(cluster, 11, client.Api.Put("/v1/kv/large", new byte[400_000])) > 6, "the write did not move");
+    });
+
     [Fact]
     public Task Prepared_query_passes_over_a_silent_datacenter_but_not_a_silent_server() => VirtualCluster.RunAsync(seed: 0, async cluster =>
     {

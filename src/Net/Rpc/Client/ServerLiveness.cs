@@ -27,6 +27,10 @@ public sealed class ServerLiveness(RpcPool pool)
     {
         Undecided,
         Responsive,
+
+        /// <summary>A server that is fenced or overloaded is alive, but cannot replace another.</summary>
+        Rejecting,
+
         Silent,
     }
 
@@ -41,6 +45,10 @@ public sealed class ServerLiveness(RpcPool pool)
 
     /// <summary>Returns whether the latest ping had to wait behind a transfer that makes progress. Causes no ping.</summary>
     public bool HasBacklog(RpcServerAddress server) => _loops.TryGetValue(server, out PingLoop? loop) && loop.HasBacklog;
+
+    /// <summary>Like <see cref="HasBacklog"/>, but also true while a pending ping leaves that open. Causes no ping.</summary>
+    public bool MayHaveBacklog(RpcServerAddress server) =>
+        _loops.TryGetValue(server, out PingLoop? loop) && (loop.HasBacklog || loop.State == PingState.Undecided);
 
     private PingState Poll(RpcServerAddress server)
     {
@@ -78,7 +86,7 @@ public sealed class ServerLiveness(RpcPool pool)
             silentSteps = upload.Advance() || pool.CountReads(server) > reads ? 0 : silentSteps + 1;
             loop.HasBacklog = hasBacklog = silentSteps == 0 || (hasBacklog && silentSteps < Steps);
             if (silentSteps >= Steps) loop.State = PingState.Silent;
-            else if (silentSteps == 0 || loop.State == PingState.Responsive) loop.State = PingState.Undecided;
+            else if (silentSteps == 0 || loop.State != PingState.Silent) loop.State = PingState.Undecided;
             // Nothing can pass data that the network drops, such as a packet above the link's MTU. New RPCs use a new connection.
             if (silentSteps == Steps && upload.IsUndelivered) connection?.Drop("the server receives no data");
         }
@@ -87,8 +95,7 @@ public sealed class ServerLiveness(RpcPool pool)
         loop.State = (await ping.ConfigureAwait(false)).Outcome switch
         {
             RpcOutcome.Success => PingState.Responsive,
-            // A server that is fenced or overloaded is alive, but cannot replace another.
-            RpcOutcome.Rejected => PingState.Undecided,
+            RpcOutcome.Rejected => PingState.Rejecting,
             _ => PingState.Silent,
         };
     }
