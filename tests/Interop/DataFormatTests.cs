@@ -8,10 +8,17 @@ public sealed class DataFormatTests
     /// <summary>Release 0.2.0, the last one without FASTER snapshots.</summary>
     private const string FlatSnapshotRelease = "c8cdda15";
 
-    [PeerFact(EarlierVersion.Name)]
-    public async Task Newest_release_opens_a_new_directory_and_its_snapshots()
+    [PeerTheory(EarlierVersion.Name)]
+    [Trait("Suite", "Release")]
+    [InlineData("76ed4ae1")]
+    public Task Older_release_with_the_same_format_opens_a_new_directory_and_its_snapshots(string release) =>
+        Newest_release_opens_a_new_directory_and_its_snapshots(release);
+
+    [PeerTheory(EarlierVersion.Name)]
+    [InlineData(UpgradeTests.NewestRelease)]
+    public async Task Newest_release_opens_a_new_directory_and_its_snapshots(string release)
     {
-        using Agent agent = await CreateDirectoryAndRollBackAsync(UpgradeTests.NewestRelease, config: null);
+        using Agent agent = await CreateDirectoryAndRollBackAsync(release, config: null);
         // A server skips a snapshot that it cannot read, if its log covers that snapshot.
         CommandResult verify = await CommandResult.Create(["snapshot", "verify", agent.DataDir], program: agent.Program);
         Assert.True(verify.Exit == 0, verify.ToString());

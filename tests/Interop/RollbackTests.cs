@@ -62,6 +62,8 @@ public sealed class RollbackTests : IDisposable
     [InlineData("318918bd", 3, false, false)]
     [InlineData("c8cdda15", 4, true, true)]
     [InlineData("c8cdda15", 4, false, true)]
+    [InlineData("76ed4ae1", 5, true, true)]
+    [InlineData("76ed4ae1", 5, false, true)]
     public Task Rebuild_returns_to_an_older_release(string release, int level, bool usesEarlierInit, bool hasPeering) =>
         Rebuild_returns_to_the_previous_release(release, level, usesEarlierInit, hasPeering);
 

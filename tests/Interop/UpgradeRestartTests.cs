@@ -11,6 +11,12 @@ public sealed class UpgradeRestartTests
     [MemberData(nameof(Settings))]
     public Task Client_leaves_only_after_a_change(string? setting) => UpgradeAsync(UpgradeTests.NewestRelease, setting);
 
+    /// <summary>Release 0.3.0 leaves at its stop if the join list has changed.</summary>
+    [PeerTheory(EarlierVersion.Name)]
+    [Trait("Suite", "Release")]
+    [MemberData(nameof(Settings))]
+    public Task Client_of_an_older_release_leaves_only_after_a_change(string? setting) => UpgradeAsync("76ed4ae1", setting);
+
     /// <summary>Release 0.2.0 does not write <c>serf/deferred-leave</c>.</summary>
     [PeerTheory(EarlierVersion.Name)]
     [Trait("Suite", "Release")]

@@ -12,6 +12,7 @@ public sealed class ReleasedDataTests
         "35de41bc", ReleasedData.Level0, ReleasedData.Level1, ReleasedData.Level2, ReleasedData.Level3,
         "c8cdda15/level0", "c8cdda15/level1", "c8cdda15/level2", "c8cdda15/level3", ReleasedData.Level4,
         "76ed4ae1/level0", "76ed4ae1/level1", "76ed4ae1/level2", "76ed4ae1/level3", "76ed4ae1/level4", ReleasedData.Level5,
+        "caab3c41/level0", "caab3c41/level1", "caab3c41/level2", "caab3c41/level3", "caab3c41/level4", "caab3c41",
     ];
 
     public static TheoryData<string> WithAcls => [.. s_withAcls];

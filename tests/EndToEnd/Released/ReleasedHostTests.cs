@@ -12,6 +12,7 @@ public sealed class ReleasedHostTests
     [Trait("LinuxOnly", "needs the boot ID")]
     [InlineData("c8cdda15")]
     [InlineData("76ed4ae1")]
+    [InlineData("caab3c41")]
     public async Task Client_restores_its_check_results_and_finds_its_last_server(string archive)
     {
         using IDisposable claim = await StoredAddresses.ClaimAsync("restart");
@@ -30,12 +31,14 @@ public sealed class ReleasedHostTests
                 .ToDictionary(static check => check.Name, static check => check.Value.GetProperty("Status").GetString()));
     }
 
-    [Fact]
+    [Theory]
     [Trait("LinuxOnly", "needs /proc")]
-    public async Task Client_that_stopped_for_a_restart_rejoins_without_leaving()
+    [InlineData("76ed4ae1")]
+    [InlineData("caab3c41")]
+    public async Task Client_that_stopped_for_a_restart_rejoins_without_leaving(string archive)
     {
         using IDisposable claim = await StoredAddresses.ClaimAsync("deferred");
-        var data = new ReleasedData("76ed4ae1/deferred");
+        var data = new ReleasedData($"{archive}/deferred");
         using Agent server = await data.StartAsync("s1/data", "127.0.39.13", StoredGossipPort);
         // The stored fingerprint covers the data directory's path, and the join address, at which nothing listens.
         using Agent client = await Agent.StartAsync(new AgentOptions
@@ -55,6 +58,7 @@ public sealed class ReleasedHostTests
     [Theory]
     [InlineData("c8cdda15", false)]
     [InlineData("76ed4ae1", true)]
+    [InlineData("caab3c41", true)]
     public async Task Cluster_from_init_runs_with_its_rotated_credentials_and_can_be_changed(string archive, bool hasStaleDns)
     {
         using IDisposable claim = await StoredAddresses.ClaimAsync("init");

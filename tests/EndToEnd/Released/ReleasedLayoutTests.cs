@@ -9,14 +9,15 @@ public sealed class ReleasedLayoutTests
 {
     private const string Address = "127.0.39.12";
 
-    private readonly ReleasedData _data = new("76ed4ae1/layouts");
-
     [Theory]
-    [InlineData("both", 2)]
-    [InlineData("pages", 1)]
-    public async Task Every_snapshot_is_readable_and_the_server_has_all_keys(string server, int snapshotCount)
+    [InlineData("76ed4ae1", "both", 2)]
+    [InlineData("76ed4ae1", "pages", 1)]
+    [InlineData("caab3c41", "both", 2)]
+    [InlineData("caab3c41", "pages", 1)]
+    public async Task Every_snapshot_is_readable_and_the_server_has_all_keys(string archive, string server, int snapshotCount)
     {
-        string[] snapshots = ListSnapshots(server);
+        var data = new ReleasedData($"{archive}/layouts");
+        string[] snapshots = ListSnapshots(data, server);
         Assert.Equal(snapshotCount, snapshots.Length);
         // A server skips a snapshot that it cannot read, if its log covers that snapshot.
         foreach (string snapshot in snapshots)
@@ -25,23 +26,26 @@ public sealed class ReleasedLayoutTests
             Assert.True(verify.Exit == 0, $"{snapshot}: {verify}");
         }
 
-        await AssertKeysAsync(server);
+        await AssertKeysAsync(data, server);
     }
 
-    [Fact]
-    public async Task Server_has_all_keys_without_its_newer_snapshot()
+    [Theory]
+    [InlineData("76ed4ae1")]
+    [InlineData("caab3c41")]
+    public async Task Server_has_all_keys_without_its_newer_snapshot(string archive)
     {
-        Directory.Delete(ListSnapshots("both")[^1], recursive: true);
-        await AssertKeysAsync("both");
+        var data = new ReleasedData($"{archive}/layouts");
+        Directory.Delete(ListSnapshots(data, "both")[^1], recursive: true);
+        await AssertKeysAsync(data, "both");
     }
 
-    private string[] ListSnapshots(string server) =>
-        [.. Directory.GetDirectories(_data.GetPath($"{server}/data/raft/snapshots")).Order(StringComparer.Ordinal)];
+    private static string[] ListSnapshots(ReleasedData data, string server) =>
+        [.. Directory.GetDirectories(data.GetPath($"{server}/data/raft/snapshots")).Order(StringComparer.Ordinal)];
 
-    private async Task AssertKeysAsync(string server)
+    private static async Task AssertKeysAsync(ReleasedData data, string server)
     {
-        using Agent agent = await _data.StartAsync($"{server}/data", Address);
-        JsonObject recorded = _data.Read("facts.json")[server]!.AsObject();
+        using Agent agent = await data.StartAsync($"{server}/data", Address);
+        JsonObject recorded = data.Read("facts.json")[server]!.AsObject();
         Assert.Equal(
             recorded.ToDictionary(static key => key.Key, static key => ((ulong)key.Value![0]!, (string)key.Value[1]!)),
             (await agent.Api.Get("/v1/kv/?recurse")).Expect(200).Json.EnumerateArray().ToDictionary(

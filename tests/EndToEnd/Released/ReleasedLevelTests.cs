@@ -54,6 +54,8 @@ public sealed class ReleasedLevelTests
     [InlineData(ReleasedData.Level4)]
     [InlineData("76ed4ae1/level1")]
     [InlineData(ReleasedData.Level5)]
+    [InlineData("caab3c41/level1")]
+    [InlineData("caab3c41")]
     public async Task Level_1_state_still_works(string release)
     {
         var data = new ReleasedData(release);
@@ -83,6 +85,9 @@ public sealed class ReleasedLevelTests
     [InlineData("76ed4ae1/level2", "data", 2)]
     [InlineData(ReleasedData.Level5, "data", 5)]
     [InlineData(ReleasedData.Level5, "snapshot", 4)]
+    [InlineData("caab3c41/level2", "data", 2)]
+    [InlineData("caab3c41", "data", 5)]
+    [InlineData("caab3c41", "snapshot", 4)]
     public async Task Level_2_state_still_works(string release, string source, int level)
     {
         var data = new ReleasedData(release);
@@ -115,6 +120,10 @@ public sealed class ReleasedLevelTests
     [InlineData("76ed4ae1/level4", "data")]
     [InlineData(ReleasedData.Level5, "data")]
     [InlineData(ReleasedData.Level5, "snapshot")]
+    [InlineData("caab3c41/level3", "data")]
+    [InlineData("caab3c41/level4", "data")]
+    [InlineData("caab3c41", "data")]
+    [InlineData("caab3c41", "snapshot")]
     public async Task State_of_levels_3_and_4_still_works(string release, string source)
     {
         var data = new ReleasedData(release);
@@ -187,6 +196,7 @@ public sealed class ReleasedLevelTests
     [InlineData("f12deffd/replication")]
     [InlineData("c8cdda15/replication")]
     [InlineData("76ed4ae1/replication")]
+    [InlineData("caab3c41/replication")]
     public async Task Replication_continues_from_its_stored_position(string release)
     {
         var data = new ReleasedData(release);

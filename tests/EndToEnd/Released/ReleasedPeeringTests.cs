@@ -15,6 +15,8 @@ public sealed class ReleasedPeeringTests
     [InlineData("c8cdda15/peering/west")]
     [InlineData("76ed4ae1/peering/east")]
     [InlineData("76ed4ae1/peering/west")]
+    [InlineData("caab3c41/peering/east")]
+    [InlineData("caab3c41/peering/west")]
     public async Task Data_directory_gives_the_recorded_responses_while_the_peer_is_down(string release)
     {
         using IDisposable claim = await StoredAddresses.ClaimAsync("peering");
@@ -30,6 +32,9 @@ public sealed class ReleasedPeeringTests
     [InlineData("76ed4ae1", "data")]
     [InlineData("76ed4ae1", "snapshot")]
     [InlineData("76ed4ae1", "paused")]
+    [InlineData("caab3c41", "data")]
+    [InlineData("caab3c41", "snapshot")]
+    [InlineData("caab3c41", "paused")]
     public async Task Stored_peerings_carry_new_instances(string archive, string source)
     {
         using IDisposable claim = await StoredAddresses.ClaimAsync("peering");
