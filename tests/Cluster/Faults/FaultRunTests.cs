@@ -11,6 +11,7 @@ namespace Consul.Fast.Cluster.Tests.Faults;
 public sealed class FaultRunTests(ITestOutputHelper output)
 {
     private const int DefaultSeed = 1;
+    private const string SeedVariable = "CONSUL_FAST_FAULT_SEED", RepeatsVariable = "CONSUL_FAST_FAULT_REPEATS";
 
     private delegate Task Rounds(Deployment deployment, RunHistory history, Random random, int seed);
 
@@ -80,17 +81,47 @@ public sealed class FaultRunTests(ITestOutputHelper output)
     private async Task RunSeedsAsync(bool hasDefaults, Rounds rounds)
     {
         int? minutes = ReadSetting("CONSUL_FAST_FAULT_MINUTES");
-        int seed = ReadSetting("CONSUL_FAST_FAULT_SEED") ?? (minutes is null ? DefaultSeed : Random.Shared.Next(1_000_000_000));
+        int seed = ReadSetting(SeedVariable) ?? (minutes is null ? DefaultSeed : Random.Shared.Next(1_000_000_000));
+        int? repeats = ReadSetting(RepeatsVariable);
+        Assert.True(repeats is null or > 0, $"{RepeatsVariable} must be at least 1");
+        Assert.True(repeats is null || minutes is null, $"set either {RepeatsVariable} or CONSUL_FAST_FAULT_MINUTES");
         var elapsed = Stopwatch.StartNew();
         do
         {
-            await VirtualCluster.RunAsync(seed, cluster => RunAsync(cluster, seed, hasDefaults, rounds));
-            seed++;
+            await RepeatSeedAsync(seed++, repeats ?? 1, hasDefaults, rounds);
         }
         while (elapsed.Elapsed.TotalMinutes < minutes);
     }
 
-    private async Task RunAsync(VirtualCluster cluster, int seed, bool hasDefaults, Rounds rounds)
+    /// <summary>Continues after a failure, because the share of failed runs shows how many runs a fix must pass.</summary>
+    private async Task RepeatSeedAsync(int seed, int repeats, bool hasDefaults, Rounds rounds)
+    {
+        List<InvalidOperationException> failures = [];
+        for (int run = 1; run <= repeats; run++)
+        {
+            string name = repeats == 1 ? $"seed {seed}" : $"seed {seed}, run {run} of {repeats}";
+            try
+            {
+                string summary = "";
+                await VirtualCluster.RunAsync(seed, async cluster => summary = await RunAsync(cluster, seed, hasDefaults, rounds));
+                output.WriteLine($"{name}: passed, {summary}");
+            }
+            catch (InvalidOperationException ex)
+            {
+                output.WriteLine($"{name}: FAILED, {ex.Message.Split('\n')[0]}");
+                failures.Add(ex);
+            }
+        }
+
+        if (failures is not [var first, ..]) return;
+        throw new InvalidOperationException(
+            $"{failures.Count} of {repeats} runs failed. The thread schedule varies, so reproduce the failure with "
+            + $"{SeedVariable}={seed} {RepeatsVariable}=20.\n{first.Message}",
+            first.InnerException);
+    }
+
+    /// <summary>Returns the summary of the run's history.</summary>
+    private static async Task<string> RunAsync(VirtualCluster cluster, int seed, bool hasDefaults, Rounds rounds)
     {
         await using var vault = new FakeVault(cluster);
         using var deployment = new Deployment(cluster, vault, hasDefaults);
@@ -105,6 +136,6 @@ public sealed class FaultRunTests(ITestOutputHelper output)
             throw new InvalidOperationException($"{ex.Message}\n{history.Save(seed, cluster.Agents)}", ex);
         }
 
-        output.WriteLine($"seed {seed}: {history.Summary}");
+        return history.Summary;
     }
 }
