@@ -36,7 +36,9 @@ internal sealed class DnsWorkload(Round round) : Workload
         round.Repeat(1, _ => MoveAndResolveAsync());
         round.Repeat(1, async _ => Assert.True(await FindPortAsync(_moving, _token) == 0, "a denied lookup got an answer"));
         round.Repeat(1, async _ => Assert.Equal(0, await FindPortAsync($"{round.Name}-unknown")));
-        if (IsOutage) _ = round.Spawn(_ => DemoteAsync());
+        if (!IsOutage) return;
+        string serviceToken = await CacheServiceTokenAsync();
+        _ = round.Spawn(_ => DemoteAsync(serviceToken));
     }
 
     public override Task CheckAsync() =>
@@ -57,16 +59,26 @@ internal sealed class DnsWorkload(Round round) : Workload
         ReportProgress();
     }
 
-    private async Task DemoteAsync()
+    /// <summary>
+    /// Returns a new token that the agent has just resolved, and so caches beyond the start of the outage. With an older token, whose cache
+    /// entry may have expired, a registration would wait for the servers before it changes the local service.
+    /// </summary>
+    private async Task<string> CacheServiceTokenAsync()
+    {
+        string secret = Guid.NewGuid().ToString();
+        await round.RetryAsync(
+            ApiRequest.PutJson("acl/token", new { SecretID = secret, ServiceIdentities = new[] { new { ServiceName = _local } } }));
+        await round.ExpectWithinAsync(_client, ApiRequest.Get($"agent/service/{_local}") with { Token = secret }, seconds: 10);
+        return secret;
+    }
+
+    private async Task DemoteAsync(string token)
     {
         await round.UntilAsync(() => round.Cluster.Network.IsPartitioned(_client, round.Leader), "the outage begins");
         // The response waits for the servers.
-        Task registration = round.Api.SendAsync(_client, CreateRegistration("standby"));
+        Task registration = round.Api.SendAsync(_client, CreateRegistration("standby") with { Token = token });
         await round.DelayAsync(0.1);
-        // If the cached token has expired, this read and the registration both wait for the servers to resolve it.
-        ApiRequest read = ApiRequest.Get($"agent/service/{_local}") with { Timeout = TimeSpan.FromSeconds(0.1) };
-        if ((await round.Api.SendAsync(_client, read)).Status != 0)
-            Assert.True(await FindPortAsync($"primary.{_local}") == 0, "a demoted instance has remained in its agent's answer");
+        Assert.True(await FindPortAsync($"primary.{_local}") == 0, "a demoted instance has remained in its agent's answer");
         await registration;
     }
 
