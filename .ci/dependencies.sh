@@ -4,7 +4,7 @@ readonly compiler_packages="clang zlib1g-dev cmake make pkg-config libssl-dev"
 readonly packaging_packages="util-linux iproute2 mount sudo curl busybox jq openssl tini unzip bind9-dnsutils"
 readonly test_packages="$packaging_packages python3-consul python3-yaml golang-go golang-github-hashicorp-yamux-dev
     golang-github-hashicorp-net-rpc-msgpackrpc-dev golang-github-hashicorp-go-msgpack-dev golang-github-hashicorp-raft-dev
-    serf e2fsprogs iptables dnsmasq-base unbound haproxy chromium nginx prometheus"
+    serf e2fsprogs iptables dnsmasq-base unbound haproxy chromium"
 # Packaged daemons that the tests start themselves.
 readonly daemons="unbound haproxy nginx prometheus"
 
@@ -42,15 +42,21 @@ install_conda() {
 # The third-party programs of the long suites.
 install_peers() {
     install_debian $test_packages && install_npm || return 1
-    # Debian lacks these programs, and its grpcio is too old.
-    install_conda CONSUL_FAST_PEER_PROGRAMS programs \
-        nomad=1.11.3 vault=2.0.1 traefik=3.7.1 moto=5.1.22 kubernetes-server=1.34.3 etcd=3.4.16 grpcurl=1.9.3 || return 1
+    # Debian lacks grpcurl, and its grpcio is too old.
+    install_conda CONSUL_FAST_PEER_GRPCURL grpcurl grpcurl=1.9.3 || return 1
     install_conda CONSUL_FAST_PEER_GRPCIO grpcio python=3.12 grpcio=1.80.0 || return 1
     # conda-forge has no Consul 1.10, and this version only for some architectures.
     install_conda CONSUL_FAST_PEER_CONSUL peers consul=1.7.3 || echo "Consul is not available: the tests beside it are skipped"
     # A gRPC client with xDS support, whose package also contains Envoy's API definitions.
     install -D -t artifacts/node tests/Interop/Node/package{,-lock}.json || return 1
     npm ci --prefix artifacts/node --ignore-scripts --no-audit --no-fund
+}
+
+# The third-party programs of tests/Interop/Programs.
+install_programs() {
+    install_debian nginx prometheus &&
+        install_conda CONSUL_FAST_PEER_PROGRAMS programs \
+            nomad=1.11.3 vault=2.0.1 traefik=3.7.1 moto=5.1.22 kubernetes-server=1.34.3 etcd=3.4.16
 }
 
 # The path must be absolute, because the tests run in other directories.
@@ -69,6 +75,7 @@ list_peers() {
         [ -n "${!variable:-}" ] || [ ! -e "artifacts/$path" ] || echo "$variable=$PWD/artifacts/$path"
     done <<'PEERS'
 CONSUL_FAST_PEER_PROGRAMS programs/bin
+CONSUL_FAST_PEER_GRPCURL grpcurl/bin/grpcurl
 CONSUL_FAST_PEER_GRPCIO grpcio/bin/python
 CONSUL_FAST_PEER_CONSUL peers/bin/consul
 CONSUL_FAST_PEER_NODE_MODULES node/node_modules
@@ -76,13 +83,19 @@ CONSUL_FAST_PEER_RELEASES releases
 PEERS
 }
 
-# compile_release COMMIT ARCHIVE: compiles outside the checkout, away from its build settings.
+# compile_release COMMIT KIND ARCHIVE: compiles outside the checkout, away from its build settings. KIND is jit or native.
 compile_release() (
     source=$(mktemp -d) || exit 1
     trap 'rm -rf "$source"' EXIT
-    git archive "$1" | tar -x -C "$source" &&
-        dotnet build "$source/src/Daemon" -c Release -v quiet -clp:NoSummary -p:RunAnalyzers=false &&
-        tar -czf "$2" -C "$source/src/Daemon/bin/Release/net10.0" .
+    options=("$source/src/Daemon" -c Release -v quiet -clp:NoSummary -p:RunAnalyzers=false)
+    git archive "$1" | tar -x -C "$source" || exit 1
+    if [ "$2" = native ]; then
+        echo "$1: compiling the native binary, which takes five to ten minutes"
+        install_debian $compiler_packages && dotnet publish "${options[@]}" --use-current-runtime -o "$source/published" &&
+            tar -czf "$3" -C "$source/published" consul-fast
+    else
+        dotnet build "${options[@]}" && tar -czf "$3" -C "$source/src/Daemon/bin/Release/net10.0" .
+    fi
 )
 
 # store_in_cache FILE DESTINATION: a concurrent reader sees either the whole file or none.
@@ -92,30 +105,30 @@ store_in_cache() (
     cp "$1" "$partial" && mv -fT "$partial" "$2"
 )
 
-# install_release COMMIT: unpacks the cached build. Compiles the commit if that archive is missing or damaged.
+# install_release COMMIT KIND FOLDER: unpacks the cached build into FOLDER/COMMIT. Compiles the commit if that archive is missing or damaged.
 install_release() (
-    key=$(git rev-parse "$1")-$(uname -m)-$(dotnet --version) || exit 1
+    [ ! -d "$3/$1" ] || exit 0
+    key=$(git rev-parse "$1")-$2-$(uname -m)-$(dotnet --version) || exit 1
     cached=${XDG_CACHE_HOME:-~/.cache}/consul-fast/releases/$key.tar.gz
-    mkdir -p artifacts/releases && staging=$(mktemp -d artifacts/release.XXXXXX) || exit 1
+    mkdir -p "$3" && staging=$(mktemp -d artifacts/release.XXXXXX) || exit 1
     trap 'rm -rf "$staging"' EXIT
     archive=$staging/build.tar.gz
     if [ -f "$cached" ] && cp "$cached" "$archive" && gzip --test "$archive"; then
         echo "$1: using $cached"
     else
-        compile_release "$1" "$archive" || exit 1
+        compile_release "$1" "$2" "$archive" || exit 1
         store_in_cache "$archive" "$cached" || echo "cannot write $cached: the next clone compiles $1 again"
     fi
     mkdir "$staging/build" && tar -xzf "$archive" --no-same-owner -C "$staging/build" || exit 1
     # A concurrent run may have finished first.
-    mv -T "$staging/build" "artifacts/releases/$1" || [ -d "artifacts/releases/$1" ]
+    mv -T "$staging/build" "$3/$1" || [ -d "$3/$1" ]
 )
 
 # build_releases COMMIT...: creates artifacts/releases/COMMIT/consul-fast, for rolling upgrades.
 build_releases() {
     local commit
     for commit; do
-        [ ! -d "artifacts/releases/$commit" ] || continue
         git cat-file -e "$commit" 2>/dev/null || { echo "the git history lacks $commit: the rolling upgrades are skipped"; return 0; }
-        install_release "$commit" || return 1
+        install_release "$commit" jit artifacts/releases || return 1
     done
 }

@@ -5,7 +5,7 @@ failed=0
 # The message and the top of the stack trace of each failed test. They are repeated at the end, where a truncated log still has them.
 failures=
 background_job=
-background_log=
+background_folder=
 # The cost of each step, and the TRX files of each suite.
 readonly results=$PWD/artifacts/results/$(date -u +%Y%m%dT%H%M%S)
 
@@ -44,22 +44,31 @@ step() {
     count_result $?
 }
 
-# Starts a step that runs beside the following ones, until await_step prints its output. Only one runs at a time.
-start_step() {
-    await_step
-    background_log=$(mktemp)
-    run_timed "$@" >"$background_log" 2>&1 &
+# start_background COMMAND...: the command's steps run beside the following ones, until await_background prints their output and returns
+# the command's status. Only one such command runs at a time.
+start_background() {
+    await_background
+    background_folder=$(mktemp -d)
+    (
+        passed=0 failed=0
+        trap 'echo "$passed $failed" >"$background_folder/counts"' EXIT
+        "$@"
+    ) >"$background_folder/log" 2>&1 &
     background_job=$!
 }
 
-await_step() {
+await_background() {
     [ -n "$background_job" ] || return 0
-    local status=0
+    local status=0 more_passed=0 more_failed=0
     wait "$background_job" || status=1
-    cat "$background_log"
-    rm -f "$background_log"
     background_job=
-    count_result $status
+    cat "$background_folder/log"
+    read -r more_passed more_failed <"$background_folder/counts"
+    rm -rf "$background_folder"
+    passed=$((passed + more_passed))
+    # A killed job has counted no failure.
+    failed=$((failed + (more_failed > status ? more_failed : status)))
+    return $status
 }
 
 # run_tests SUITE RUNS COMMAND...: adds up the summary lines of that many test runs.
@@ -85,9 +94,10 @@ run_tests() {
     echo "--- $2 passed, $1 failed, $4 skipped, $((SECONDS - begin)) s"
 }
 
+# finish [OPTION OF .ci/report...]
 finish() {
-    await_step
-    .ci/report "$results" $(($(read_machine_cpu) - initial_machine_cpu)) || failed=$((failed + 1))
+    await_background
+    .ci/report "$results" $(($(read_machine_cpu) - initial_machine_cpu)) $SECONDS "$@" || failed=$((failed + 1))
     [ -z "$failures" ] || printf '=== failed tests%s\n' "$failures"
     echo "total: $SECONDS s"
     echo "$passed passed, $failed failed"

@@ -47,6 +47,11 @@ prepare_suites() {
     install_peers && build_releases "$@"
 }
 
+# prepare_release_suites COMMIT...
+prepare_release_suites() {
+    install_programs && prepare_suites "$@"
+}
+
 test_systemd() {
     install_debian systemd procps && .ci/systemd
 }

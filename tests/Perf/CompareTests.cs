@@ -3,6 +3,7 @@ using System.Diagnostics;
 namespace Consul.Fast.Perf.Tests;
 
 /// <summary>Runs <c>perf/compare</c> at its smallest size to keep it working. No cost is checked, because the machine is busy.</summary>
+[Trait("Suite", "Release")]
 public sealed class CompareTests
 {
     [CompareFact]
@@ -15,7 +16,6 @@ public sealed class CompareTests
 
     /// <summary>The pool exceeds the backlog of pool events, and a tenth of it the leader's batch of node updates.</summary>
     [CompareFact]
-    [Trait("Suite", "Timed")]
     public async Task Agents_in_a_large_pool_find_their_servers_and_the_catalog_follows_the_members()
     {
         string output = await CompareAsync("datacenter", "--members=5000");

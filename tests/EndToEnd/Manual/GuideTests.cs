@@ -34,23 +34,15 @@ public sealed class GuideTests(ITestOutputHelper log)
     private static readonly TimeSpan s_retryInterval = TimeSpan.FromSeconds(1);
 
     [GuideFact]
-    public async Task Guides_work_as_printed()
+    public Task First_guides_work_as_printed() => AssertGuidesAsync(["README.md", "docs/start/tutorial.md", s_sequence[0]]);
+
+    [GuideFact]
+    [Trait("Suite", "Release")]
+    public Task Guides_work_as_printed()
     {
         string[] selection = (Environment.GetEnvironmentVariable("CONSUL_FAST_GUIDES") ?? "").Split(',');
-        string[] pages =
-            [.. FindPages().Where(page => page != MigrationGuide && selection.Any(part => page.Contains(part, StringComparison.Ordinal)))];
-        Assert.NotEmpty(pages);
-        IEnumerable<string[]> runs = pages.Except(s_sequence).Select(static page => (string[])[page])
-            .Append([.. s_sequence.Intersect(pages)]).Where(static run => run.Length > 0)
-            .OrderByDescending(static run => Expand(run).SelectMany(Guide.ReadSteps).Count());
-
-        var failures = new ConcurrentQueue<string>();
-        await Parallel.ForEachAsync(runs, new ParallelOptions { MaxDegreeOfParallelism = ConcurrentGuides }, async (run, _) =>
-        {
-            if (await RunGuidesAsync(run) is { } failure) failures.Enqueue(failure);
-        });
-
-        Assert.True(failures.IsEmpty, string.Join("\n\n", failures));
+        return AssertGuidesAsync(
+            [.. FindPages().Where(page => page != MigrationGuide && selection.Any(part => page.Contains(part, StringComparison.Ordinal)))]);
     }
 
     [GuideFact(needsConsul: true)]
@@ -92,6 +84,22 @@ public sealed class GuideTests(ITestOutputHelper log)
         .Append("README.md");
 
     private static IEnumerable<string> Expand(string[] pages) => pages.SelectMany(Guide.WithPrerequisites).Distinct();
+
+    private async Task AssertGuidesAsync(string[] pages)
+    {
+        Assert.NotEmpty(pages);
+        IEnumerable<string[]> runs = pages.Except(s_sequence).Select(static page => (string[])[page])
+            .Append([.. s_sequence.Intersect(pages)]).Where(static run => run.Length > 0)
+            .OrderByDescending(static run => Expand(run).SelectMany(Guide.ReadSteps).Count());
+
+        var failures = new ConcurrentQueue<string>();
+        await Parallel.ForEachAsync(runs, new ParallelOptions { MaxDegreeOfParallelism = ConcurrentGuides }, async (run, _) =>
+        {
+            if (await RunGuidesAsync(run) is { } failure) failures.Enqueue(failure);
+        });
+
+        Assert.True(failures.IsEmpty, string.Join("\n\n", failures));
+    }
 
     /// <summary>Runs pages and their prerequisites on one network. Returns a description of the first step that fails, or null.</summary>
     private async Task<string?> RunGuidesAsync(string[] pages, string consul = "")

@@ -7,6 +7,7 @@ using Consul.Fast.EndToEnd.Tests;
 namespace Consul.Fast.Interop.Tests.Programs;
 
 /// <summary>Runs cloud auto-join and the <c>aws-iam</c> auth method against moto, which simulates AWS.</summary>
+[Trait("Suite", "Release")]
 public sealed class AwsAutoJoinTests : IDisposable
 {
     private const string Entry = "provider=aws region=us-east-1 tag_key=role tag_value=\"consul server\"";

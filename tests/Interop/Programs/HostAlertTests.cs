@@ -4,6 +4,7 @@ using Consul.Fast.Tests.Harness;
 namespace Consul.Fast.Interop.Tests.Programs;
 
 /// <summary>Tests the example alert rules against problems on single hosts, and the example dashboard's queries.</summary>
+[Trait("Suite", "Release")]
 public sealed class HostAlertTests : IDisposable
 {
     private const int DiskMegabytes = 150;

@@ -8,6 +8,7 @@ using Consul.Fast.Net.Tests.Tls;
 namespace Consul.Fast.Interop.Tests.Programs;
 
 /// <summary>Runs cloud auto-join against a real Kubernetes API server. There is no kubelet, so the test sets the pods' status.</summary>
+[Trait("Suite", "Release")]
 public sealed class KubernetesAutoJoinTests : IDisposable
 {
     private const string Api = "https://127.0.0.1:6443";

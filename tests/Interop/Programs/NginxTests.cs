@@ -4,6 +4,7 @@ using System.Text.Json;
 namespace Consul.Fast.Interop.Tests.Programs;
 
 /// <summary>Calls the agent through nginx, which by default forwards requests as HTTP/1.0 and adds no <c>Content-Length</c>.</summary>
+[Trait("Suite", "Release")]
 public sealed class NginxTests : IDisposable
 {
     private const int ProxyPort = 8000;

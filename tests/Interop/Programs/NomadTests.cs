@@ -3,6 +3,7 @@ using System.Text.Json;
 namespace Consul.Fast.Interop.Tests.Programs;
 
 /// <summary>Runs a Nomad job whose services and templates log in with workload identities.</summary>
+[Trait("Suite", "Release")]
 public sealed class NomadTests : IDisposable
 {
     private const int Allocations = 3;

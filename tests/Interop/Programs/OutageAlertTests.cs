@@ -4,6 +4,7 @@ namespace Consul.Fast.Interop.Tests.Programs;
 
 /// <summary>Tests the example alert rules against dead servers.</summary>
 [StartsFirst]
+[Trait("Suite", "Release")]
 public sealed class OutageAlertTests : IDisposable
 {
     private readonly SecuredCluster _cluster = new();

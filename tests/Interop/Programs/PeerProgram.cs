@@ -12,7 +12,6 @@ internal static class PeerProgram
     public const string Moto = "moto_server";
     public const string KubeApiServer = "kube-apiserver";
     public const string Etcd = "etcd";
-    public const string Grpcurl = "grpcurl";
 
     /// <summary>Names the folder with the programs that Debian does not package.</summary>
     private const string Variable = "CONSUL_FAST_PEER_PROGRAMS";
@@ -21,7 +20,7 @@ internal static class PeerProgram
 
     /// <summary>Returns true if the program is not in Debian and no folder was named for it.</summary>
     public static bool IsOptional(string name) =>
-        name is Nomad or Vault or Traefik or Moto or KubeApiServer or Etcd or Grpcurl && Folder.Length == 0;
+        name is Nomad or Vault or Traefik or Moto or KubeApiServer or Etcd && Folder.Length == 0;
 
     public static string Locate(string name) => name switch
     {

@@ -4,6 +4,7 @@ namespace Consul.Fast.Interop.Tests.Programs;
 
 /// <summary>Tests that routine maintenance does not trigger the example alert rules.</summary>
 [StartsFirst]
+[Trait("Suite", "Release")]
 public sealed class RollingRestartAlertTests : IDisposable
 {
     private readonly SecuredCluster _cluster = new();

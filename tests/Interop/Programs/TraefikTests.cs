@@ -3,6 +3,7 @@ using Consul.Fast.Tests.Harness;
 namespace Consul.Fast.Interop.Tests.Programs;
 
 /// <summary>Runs Traefik with its catalog provider.</summary>
+[Trait("Suite", "Release")]
 public sealed class TraefikTests : IDisposable
 {
     private const string Rules = """

@@ -10,6 +10,7 @@ using static Consul.Fast.Interop.Tests.Programs.VaultCaLab;
 namespace Consul.Fast.Interop.Tests.Programs;
 
 /// <summary>Runs the Vault CA provider against Vault. Unless a step needs more, its token has the minimal policy of the guide.</summary>
+[Trait("Suite", "Release")]
 public sealed class VaultCaTests : IDisposable
 {
     private const string Single = "bootstrap_expect = 1";

@@ -4,6 +4,7 @@ using Consul.Fast.Tests.Harness;
 namespace Consul.Fast.Interop.Tests.Programs;
 
 /// <summary>Runs two Vault servers that use the cluster for storage, leader election and service registration.</summary>
+[Trait("Suite", "Release")]
 public sealed class VaultTests : IDisposable
 {
     private const string Rules = $$"""

@@ -8,20 +8,25 @@ internal sealed class GrpcClient(SecuredCluster cluster, IsolatedApi control)
 {
     public const string Node = "grpc-js";
     public const string Python = "grpcio";
-    public const string Go = PeerProgram.Grpcurl;
+    public const string Go = "grpcurl";
     public const string Unavailable = "UNAVAILABLE";
 
     /// <summary>Names a Python interpreter that has grpcio.</summary>
     private const string Variable = "CONSUL_FAST_PEER_GRPCIO";
 
+    private const string GrpcurlVariable = "CONSUL_FAST_PEER_GRPCURL";
+
+    public static string Grpcurl => Environment.GetEnvironmentVariable(GrpcurlVariable) ?? "";
+
     private static string Interpreter => Environment.GetEnvironmentVariable(Variable) ?? "";
 
-    public static bool IsOptional(string library) => library == Python && Interpreter.Length == 0;
+    public static bool IsOptional(string library) =>
+        (library == Python && Interpreter.Length == 0) || (library == Go && Grpcurl.Length == 0);
 
     /// <summary>Returns the reason the library's tests cannot run, or null if they can. The backends always run on Node.js.</summary>
     public static string? Missing(string library) =>
         library == Python && !File.Exists(Interpreter) ? $"{Variable} does not name a Python with grpcio"
-        : library == Go && PeerProgram.Missing(Go) is { } reason ? reason
+        : library == Go && !File.Exists(Grpcurl) ? $"{GrpcurlVariable} does not name a grpcurl binary"
         : NodePackages.Missing ?? (Environment.IsPrivilegedProcess ? null : $"{library} runs in a network namespace, which requires root");
 
     /// <summary>Returns the arguments for <c>env</c> that run the client.</summary>

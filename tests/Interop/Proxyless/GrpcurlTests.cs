@@ -63,7 +63,7 @@ public sealed class GrpcurlTests(ProxylessCluster mesh) : IClassFixture<Proxyles
         {
             client.WriteFile("echo.proto", Schema);
             client.Start([
-                "env", $"GRPC_XDS_BOOTSTRAP={ProxylessCluster.BootstrapFile}", PeerProgram.Locate(GrpcClient.Go), .. flags,
+                "env", $"GRPC_XDS_BOOTSTRAP={ProxylessCluster.BootstrapFile}", GrpcClient.Grpcurl, .. flags,
                 "-connect-timeout=10", "-max-time=20", "-format=text", "-proto=echo.proto", $"xds:///{target}", "test.Echo/Name",
             ]);
             await client.WaitForExitAsync();

@@ -13,17 +13,17 @@ internal sealed class MutantCompiler
     private static readonly string[] s_implicitUsings =
         ["System", "System.Collections.Generic", "System.IO", "System.Linq", "System.Net.Http", "System.Threading", "System.Threading.Tasks"];
 
-    private readonly string _folder;
+    private static readonly string s_folder = Path.Combine(FindRoot(), "src", "Consensus");
+
     private readonly CSharpParseOptions _parse = new(LanguageVersion.Preview);
     private readonly Dictionary<string, SyntaxTree> _trees = [];
     private readonly CSharpCompilation _compilation;
 
     public MutantCompiler()
     {
-        _folder = Path.Combine(FindRoot(), "src", "Consensus");
-        foreach (string file in Directory.EnumerateFiles(_folder, "*.cs", SearchOption.AllDirectories))
+        foreach (string file in Directory.EnumerateFiles(s_folder, "*.cs", SearchOption.AllDirectories))
         {
-            string path = Path.GetRelativePath(_folder, file);
+            string path = Path.GetRelativePath(s_folder, file);
             if (path.StartsWith("obj", StringComparison.Ordinal) || path.StartsWith("bin", StringComparison.Ordinal)) continue;
             _trees[path] = SilenceLog(Parse(File.ReadAllText(file)));
         }
@@ -43,14 +43,21 @@ internal sealed class MutantCompiler
                 nullableContextOptions: NullableContextOptions.Enable));
     }
 
+    /// <summary>Returns the mutated file. Fails unless the text to replace occurs exactly once.</summary>
+    public static (string Path, string Text) Mutate(Mutation mutation)
+    {
+        string path = Path.Combine("Core", mutation.File);
+        string text = File.ReadAllText(Path.Combine(s_folder, path));
+        int count = text.Split(mutation.Old).Length - 1;
+        Assert.True(count == 1, $"«{mutation.Name}»: the text to replace occurs {count} times in {path}: {mutation.Old}");
+        return (path, text.Replace(mutation.Old, mutation.New, StringComparison.Ordinal));
+    }
+
     /// <summary>Compiles the assembly with the mutation applied.</summary>
     public byte[] Compile(Mutation mutation)
     {
-        string path = Path.Combine("Core", mutation.File);
-        string text = File.ReadAllText(Path.Combine(_folder, path));
-        int count = text.Split(mutation.Old).Length - 1;
-        Assert.True(count == 1, $"«{mutation.Name}»: the text to replace occurs {count} times in {path}: {mutation.Old}");
-        SyntaxTree changed = Parse(text.Replace(mutation.Old, mutation.New, StringComparison.Ordinal));
+        (string path, string text) = Mutate(mutation);
+        SyntaxTree changed = Parse(text);
         using MemoryStream output = new();
         Microsoft.CodeAnalysis.Emit.EmitResult result = _compilation.ReplaceSyntaxTree(_trees[path], changed).Emit(output);
         IEnumerable<Diagnostic> errors = result.Diagnostics.Where(d => d.Severity == DiagnosticSeverity.Error);

@@ -3,7 +3,6 @@ using Xunit.Abstractions;
 namespace Consul.Fast.Simulation.Tests.Raft.Mutations;
 
 /// <summary>Mutation tests: checks that the simulator detects each bug injected into the Raft core.</summary>
-[Trait("Suite", "Long")]
 public class MutationTests(ITestOutputHelper output)
 {
     private const ulong SeedsMax = 3000;
@@ -13,6 +12,11 @@ public class MutationTests(ITestOutputHelper output)
     public static TheoryData<string> Names() => [.. Defects.All.Select(d => d.Name)];
 
     [Theory]
+    [MemberData(nameof(Names))]
+    public void Mutation_applies(string name) => MutantCompiler.Mutate(Defects.All.Single(d => d.Name == name));
+
+    [Theory]
+    [Trait("Suite", "Release")]
     [MemberData(nameof(Names))]
     public void Defect_is_found(string name)
     {
@@ -32,6 +36,7 @@ public class MutationTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Suite", "Release")]
     public void Unmutated_core_passes_the_same_harness()
     {
         Mutation none = new("nothing changed", "RaftCore.cs", "internal sealed partial class RaftCore", "internal sealed partial class RaftCore");
