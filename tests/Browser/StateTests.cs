@@ -149,18 +149,22 @@ public sealed class StateTests(Stage stage)
         Assert.InRange(await tab.EvaluateAsync<double>("document.querySelector('.tabs').getBoundingClientRect().height"), 20, 60);
     }
 
+    /// <summary>A server ends a page after 20 ms, so the pages are full only on an idle machine.</summary>
     [BrowserFact]
+    [Trait("Suite", "Timed")]
     public async Task Large_folder_loads_on_scroll()
     {
         string[] operations = [.. Enumerable.Range(0, 2500).Select(static i => $$$"""{"KV":{"Verb":"set","Key":"large/{{{i:0000}}}","Value":""}}""")];
         foreach (string[] part in operations.Chunk(64)) (await stage.Agent.Api.Put("/v1/txn", $"[{string.Join(',', part)}]")).Expect(200);
         await using Tab tab = await stage.OpenAsync("dc1/kv/large/");
-        // A busy server ends a page before it has 1,000 keys.
-        await tab.Sees("+ entries");
+        await tab.Sees("1\u2009000+ entries");
         Assert.InRange(await tab.EvaluateAsync<int>("document.querySelectorAll('.row').length"), 10, 60);
         await tab.Run("document.querySelector('row-list').focus()");
-        const string PressEnd = "document.querySelector('row-list').dispatchEvent(new KeyboardEvent('keydown', { key: 'End' }))";
-        await tab.Until($"({PressEnd}, document.body.innerText.includes('2499'))", "the last key");
+        foreach (string last in new[] { "0999", "1999", "2499" })
+        {
+            await tab.Until($"(document.querySelector('row-list').dispatchEvent(new KeyboardEvent('keydown', {{ key: 'End' }})), document.body.innerText.includes('{last}'))", last);
+        }
+
         await tab.Sees("2\u2009500 entries");
         await tab.Type("Search keys", "1234");
         await tab.Sees("1234");

@@ -143,14 +143,12 @@ internal sealed class Agent : IDisposable
         Output = new ProcessOutput(_process);
     }
 
-    /// <summary>Waits longer than usual, because a JIT-compiled agent can need more than 20 s to start on a loaded machine.</summary>
     public async Task WaitForLeader()
     {
         try
         {
             await Until.True(
-                () => _process!.HasExited ? throw new InvalidOperationException("The agent ended.") : Api.HasLeader(), "a leader",
-                4 * Until.Deadline);
+                () => _process!.HasExited ? throw new InvalidOperationException("The agent ended.") : Api.HasLeader(), "a leader");
         }
         catch (Exception ex) when (ex is TimeoutException or InvalidOperationException)
         {
