@@ -62,6 +62,17 @@ internal static class ConfigurationRules
         return voters;
     }
 
+    /// <summary>Returns whether the configuration lists a server, with or without a vote. Does not allocate.</summary>
+    public static bool Contains(ClusterConfiguration configuration, string id)
+    {
+        for (int i = 0; i < configuration.Servers.Count; i++)
+        {
+            if (configuration.Servers[i].Id == id) return true;
+        }
+
+        return false;
+    }
+
     private static void Put(List<RaftServer> servers, int at, RaftServer server)
     {
         if (at >= 0) servers[at] = server;

@@ -110,6 +110,14 @@ internal sealed class Peer(RaftServer server, ulong nextIndex, TimeSpan now)
         if (sentAt > LastContact) LastContact = sentAt;
     }
 
+    /// <summary>Makes this peer count toward no commit, verification or lease until it replies again.</summary>
+    /// <param name="expired">A time of contact that is too old for the lease.</param>
+    public void DiscardReplies(TimeSpan expired)
+    {
+        (MatchIndex, ConfirmedRound) = (0, 0);
+        if (expired < LastContact) LastContact = expired;
+    }
+
     /// <summary>Records a failure. Pipelined requests that fail together count as one failure.</summary>
     /// <param name="sentAt">The send time of the failed request.</param>
     public void Fail(TimeSpan now, TimeSpan sentAt)

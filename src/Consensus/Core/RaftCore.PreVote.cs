@@ -60,7 +60,9 @@ internal sealed partial class RaftCore
         // A vote that cannot be persisted would not help.
         if (IsDiskStalled(now)) return false;
         HardState state = _log.HardState;
-        bool voted = state.VoteTerm == request.Term && state.VotedFor.Length > 0 && state.VotedFor != request.Candidate;
+        // A vote is recorded by address, and a candidate that received it would be asking for a later term by now. So this is another
+        // server at that address, which would get the same vote again.
+        bool voted = state.VoteTerm == request.Term && state.VotedFor.Length > 0;
         if (voted || !IsUpToDate(request.LastLogIndex, request.LastLogTerm)) return false;
         // If two servers pre-vote concurrently, only one may become a candidate; otherwise both would vote for themselves.
         bool tie = _firstPreVote && _preVoteTerm == request.Term && LastIndex == request.LastLogIndex && LastTerm == request.LastLogTerm;

@@ -74,7 +74,7 @@ internal sealed class RaftOutput
 }
 
 /// <summary>
-/// A request to send. The driver reports each result exactly once, through the matching <c>On…Response</c> or
+/// A request to send. The driver reports each result exactly once, through <see cref="RaftCore.OnResponse"/> or
 /// <see cref="RaftCore.OnRequestFailed"/>. A successful TimeoutNow need not be reported.
 /// </summary>
 internal readonly record struct PeerRequest(RaftServer Peer, RaftRequest Request);

@@ -23,6 +23,9 @@ internal interface IRaftInbox
     /// <summary>The current term; may be slightly stale.</summary>
     ulong Term => 0;
 
+    /// <summary>Applies the <see cref="AddresseeRule"/>. Returns null to accept a request for this ID, otherwise the error.</summary>
+    string? CheckAddressee(string addressee) => null;
+
     /// <summary>Delivers any request except InstallSnapshot. The reply is passed to <paramref name="reply"/> exactly once.</summary>
     void OnRequest(RaftRequest request, IRaftReply reply);
 
@@ -32,7 +35,8 @@ internal interface IRaftInbox
     /// </summary>
     void OnSnapshot(InstallSnapshotRequest request, Stream state, IRaftReply reply);
 
-    void OnResponse(string peerId, RaftRequest request, RaftResponse response);
+    /// <param name="address">The address that was dialed.</param>
+    void OnResponse(string peerId, string address, RaftRequest request, RaftResponse response);
 
     void OnFailed(string peerId, RaftRequest request);
 }

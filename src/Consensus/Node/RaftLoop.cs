@@ -56,12 +56,16 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
 
     ulong IRaftInbox.Term => _parts.StatusPublisher.Status.Term;
 
+    string? IRaftInbox.CheckAddressee(string addressee) =>
+        AddresseeRule.Accepts(_core.ServerId, _parts.StatusPublisher.Configuration.Configuration, addressee) ? null
+            : $"this address now belongs to server {_core.ServerId}, not to {addressee}";
+
     void IRaftInbox.OnRequest(RaftRequest request, IRaftReply reply) => PostInline(new RequestItem(request, reply));
 
-    void IRaftInbox.OnResponse(string peerId, RaftRequest request, RaftResponse response) =>
-        PostInline(new ResponseItem(peerId, request, response));
+    void IRaftInbox.OnResponse(string peerId, string address, RaftRequest request, RaftResponse response) =>
+        PostInline(new ResponseItem(peerId, address, request, response));
 
-    void IRaftInbox.OnFailed(string peerId, RaftRequest request) => Post(new ResponseItem(peerId, request, null));
+    void IRaftInbox.OnFailed(string peerId, RaftRequest request) => Post(new ResponseItem(peerId, "", request, null));
 
     protected override void Dispatch() => RaftThread.Post(this);
 
@@ -317,28 +321,8 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
 
     private void OnResponse(ResponseItem item)
     {
-        TimeSpan now = _clock();
-        switch (item.Request, item.Response)
-        {
-            case (AppendRequest request, AppendResponse response):
-                _core.OnAppendResponse(now, item.PeerId, request, response);
-                break;
-            case (VoteRequest request, VoteResponse response):
-                _core.OnVoteResponse(now, item.PeerId, request, response);
-                break;
-            case (PreVoteRequest request, PreVoteResponse response):
-                _core.OnPreVoteResponse(now, item.PeerId, request, response);
-                break;
-            case (TimeoutNowRequest, TimeoutNowResponse { IsDeclined: false }):
-                // The outcome shows up as requests from the next leader, or as a transfer timeout.
-                break;
-            case (InstallSnapshotRequest request, InstallSnapshotResponse response):
-                _core.OnSnapshotResponse(now, item.PeerId, request, response);
-                break;
-            default:
-                _core.OnRequestFailed(now, item.PeerId, item.Request);
-                break;
-        }
+        if (item.Response is { } response) _core.OnResponse(_clock(), item.PeerId, item.Address, item.Request, response);
+        else _core.OnRequestFailed(_clock(), item.PeerId, item.Request);
     }
 
     private void Bootstrap(BootstrapItem item)

@@ -132,9 +132,11 @@ internal sealed class RequestItem(RaftRequest request, IRaftReply reply) : LoopI
 }
 
 /// <summary>A reply from another server. The response is null if the RPC failed.</summary>
-internal sealed class ResponseItem(string peerId, RaftRequest request, RaftResponse? response) : LoopItem
+internal sealed class ResponseItem(string peerId, string address, RaftRequest request, RaftResponse? response) : LoopItem
 {
     public string PeerId => peerId;
+
+    public string Address => address;
 
     public RaftRequest Request => request;
 

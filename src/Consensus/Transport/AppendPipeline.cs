@@ -27,7 +27,7 @@ internal sealed class AppendPipeline(
     private readonly WakeSignal _wake = new();
     private readonly WorkQueue _logReads = new("raft-log-reader");
     private PeerConnection? _connection;
-    private DialAddress _address = new("");
+    private DialAddress _address = new("", "");
     private bool _running;
     private bool _closing;
 
@@ -263,7 +263,7 @@ internal sealed class AppendPipeline(
                     break;
                 }
 
-                Deliver(request, reply);
+                Deliver(connection.Address, request, reply);
             }
         }
         catch (Exception exception) when (CloseReason.IsLoss(exception))
@@ -286,12 +286,12 @@ internal sealed class AppendPipeline(
         return request;
     }
 
-    private void Deliver(AppendRequest request, PeerCallResult reply)
+    private void Deliver(string address, AppendRequest request, PeerCallResult reply)
     {
         CallResult result = CallResult.Create(reply);
         if (result.Response is { } response)
         {
-            inbox.OnResponse(peerId, request, response);
+            inbox.OnResponse(peerId, address, request, response);
             return;
         }
 

@@ -2,9 +2,12 @@ namespace Consul.Fast.Consensus.Transport;
 
 /// <summary>A peer's current dial address.</summary>
 /// <param name="text"><c>ip:port</c>.</param>
-internal sealed class DialAddress(string text)
+internal sealed class DialAddress(string peerId, string text)
 {
     private readonly TaskCompletionSource _left = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>The ID of the server that is expected at this address.</summary>
+    public string PeerId => peerId;
 
     public string Text => text;
 

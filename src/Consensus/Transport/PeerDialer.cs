@@ -38,19 +38,20 @@ internal sealed class PeerDialer : IDisposable
         _open.TryAdd(connection, true);
         if (IsStopping) connection.Abort(CloseReason.Shutdown);
         bool hasGreeting = _settings.Peers.Cluster.Length > 0 || _settings.Peers.Level > 0;
-        if (!hasGreeting || await GreetAsync(connection).ConfigureAwait(false) is not { } rejection) return (connection, "");
+        if (!hasGreeting || await GreetAsync(connection, address.PeerId).ConfigureAwait(false) is not { } rejection)
+            return (connection, "");
         if (RaftWire.ReadExpectedCluster(rejection) is { } other) _settings.Peers.OnOtherCluster(other);
         await CloseAsync(connection).ConfigureAwait(false);
         return (null, rejection);
     }
 
-    /// <summary>Sends the local cluster ID and state level. Returns null if both sides accept each other, otherwise the error.</summary>
-    private async ValueTask<string?> GreetAsync(PeerConnection connection)
+    /// <summary>Sends the greeting. Returns null if both sides accept each other, otherwise the error.</summary>
+    private async ValueTask<string?> GreetAsync(PeerConnection connection, string peerId)
     {
         connection.SetReplyTimeout(_settings.Timeout);
         try
         {
-            RequestEncoder.WriteGreeting(connection.Output, _settings.Peers.Cluster, _settings.Peers.Level);
+            RequestEncoder.WriteGreeting(connection.Output, peerId, _settings.Peers.Cluster, _settings.Peers.Level);
             await connection.Output.FlushAsync().ConfigureAwait(false);
             PeerCallResult reply = await connection.ReadReplyAsync(RaftRpc.RequestVote).ConfigureAwait(false);
             if (RaftWire.ReadAcceptedLevel(reply.Error) is not { } level) return reply.Error;

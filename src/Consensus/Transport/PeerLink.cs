@@ -18,7 +18,7 @@ internal sealed class PeerLink
     private readonly PeerCalls _calls;
     private readonly SnapshotSender _snapshots;
     private readonly AppendPipeline _pipeline;
-    private DialAddress _address = new("");
+    private DialAddress _address = new("", "");
 
     public PeerLink(string peerId, RaftTransportSettings settings, PeerDialer dialer, IRaftInbox inbox)
     {
@@ -54,7 +54,7 @@ internal sealed class PeerLink
     private void Move(string address)
     {
         _address.Leave();
-        _address = new DialAddress(address);
+        _address = new DialAddress(_peerId, address);
         _reports.Address = address;
         _calls.Forget();
         _pipeline.Leave(address);
@@ -92,7 +92,7 @@ internal sealed class PeerLink
         if (result.Response is { } response)
         {
             _reports.RecordReply(request, begun);
-            _inbox.OnResponse(_peerId, request, response);
+            _inbox.OnResponse(_peerId, address.Text, request, response);
             return;
         }
 

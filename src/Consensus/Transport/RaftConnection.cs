@@ -27,6 +27,9 @@ internal sealed class RaftConnection
     private string _served = "";
     private int _peerLevel;
 
+    /// <summary>The server ID in the peer's greeting. Checked for every request, because this server may be added to Raft later.</summary>
+    private string _addressee = "";
+
     /// <summary>True once the peer has sent this cluster's ID, or its address has passed the peer policy.</summary>
     private bool _isPeerAccepted;
 
@@ -134,6 +137,7 @@ internal sealed class RaftConnection
     {
         if (_peers.FenceReason is { } fenced) return fenced;
         if (RaftWire.CheckLevel(_peerLevel, _peers.RequiredLevel) is { } outdated) return outdated;
+        if (_inbox.CheckAddressee(_addressee) is { } misaddressed) return misaddressed;
         if (RaftWire.GetSender(request) is not { } sender) return null;
         if (!_isPeerAccepted && _peers.CheckUnidentifiedPeer(sender) is { } foreign)
         {
@@ -154,10 +158,11 @@ internal sealed class RaftConnection
         // A probe looks like a greeting without a level.
         _peerLevel = Math.Max(_peerLevel, greeting.Level);
         _hasGreeted |= greeting.Level > 0 || !string.IsNullOrEmpty(named);
-        string accepted = RaftWire.AcceptGreeting(_peers.Level, greeting.Level);
-        if (string.IsNullOrEmpty(named) || own.Length == 0) return accepted;
+        if (!string.IsNullOrEmpty(greeting.Addressee)) _addressee = greeting.Addressee;
+        string reply = _inbox.CheckAddressee(_addressee) ?? RaftWire.AcceptGreeting(_peers.Level, greeting.Level);
+        if (string.IsNullOrEmpty(named) || own.Length == 0) return reply;
         _isPeerAccepted = named == own;
-        if (_isPeerAccepted) return accepted;
+        if (_isPeerAccepted) return reply;
         string error = RaftWire.WrongCluster(named, own);
         Log.ForeignPeer(_logger, _connection.RemoteEndPoint, error);
         return error;

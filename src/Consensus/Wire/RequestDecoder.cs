@@ -70,6 +70,7 @@ internal static class RequestDecoder
         ulong lastLogIndex = 0;
         ulong lastLogTerm = 0;
         bool transfer = false;
+        string addressee = "";
         string cluster = "";
         int level = 0;
         for (int fields = reader.ReadMapHeader(); fields > 0 && !reader.Failed; fields--)
@@ -79,6 +80,7 @@ internal static class RequestDecoder
             else if (key.SequenceEqual("LastLogIndex"u8)) lastLogIndex = reader.ReadUInt64();
             else if (key.SequenceEqual("LastLogTerm"u8)) lastLogTerm = reader.ReadUInt64();
             else if (key.SequenceEqual("LeadershipTransfer"u8)) transfer = reader.ReadBool();
+            else if (key.SequenceEqual("Addressee"u8)) addressee = reader.ReadString();
             else if (key.SequenceEqual("Cluster"u8)) cluster = reader.ReadString();
             else if (key.SequenceEqual("Level"u8)) level = reader.ReadInt32();
             else if (key.SequenceEqual("ProtocolVersion"u8)) version = reader.ReadInt64();
@@ -87,7 +89,7 @@ internal static class RequestDecoder
         }
 
         var vote = new VoteRequest(term, candidate, lastLogIndex, lastLogTerm, transfer);
-        return new WireRequest(vote, version) { Cluster = cluster, Level = level };
+        return new WireRequest(vote, version) { Addressee = addressee, Cluster = cluster, Level = level };
     }
 
     /// <summary>Decodes a pre-vote, which has the fields of a vote request except <c>LeadershipTransfer</c>.</summary>

@@ -13,10 +13,14 @@ internal static class RequestEncoder
     /// </summary>
     public static void WriteProbe(IBufferWriter<byte> output) => WriteVote(output, new VoteRequest(0, "", 0, 0), protocolVersion: 0);
 
-    /// <summary>Writes a probe request that carries the local cluster ID, which the peer compares with its own, and state level.</summary>
-    public static void WriteGreeting(IBufferWriter<byte> output, string cluster, int level)
+    /// <summary>
+    /// Writes a probe request that carries the ID of the server that it is meant for, and the local cluster ID and state level.
+    /// </summary>
+    public static void WriteGreeting(IBufferWriter<byte> output, string addressee, string cluster, int level)
     {
-        MsgPackWriter writer = Begin(output, RaftRpc.RequestVote, 3);
+        MsgPackWriter writer = Begin(output, RaftRpc.RequestVote, 4);
+        writer.WriteKey("Addressee"u8);
+        writer.WriteString(addressee);
         writer.WriteKey("Cluster"u8);
         writer.WriteString(cluster);
         writer.WriteKey("Level"u8);

@@ -6,6 +6,9 @@ namespace Consul.Fast.Consensus.Wire;
 /// <param name="ProtocolVersion">Version in the header.</param>
 internal readonly record struct WireRequest(RaftRequest Request, long ProtocolVersion)
 {
+    /// <summary>The ID of the server that a peer expects when it opens a connection; null or empty for none.</summary>
+    public string? Addressee { get; init; }
+
     /// <summary>The cluster ID that a peer sends when it opens a connection; null or empty for none.</summary>
     public string? Cluster { get; init; }
 

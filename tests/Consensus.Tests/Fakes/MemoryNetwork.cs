@@ -88,7 +88,7 @@ internal sealed class MemoryNetwork
         public void Reply(RaftResponse response, string? error = null) => ThreadPool.QueueUserWorkItem(_ =>
         {
             if (error is not null) network.Errors.Enqueue(error);
-            if (network.Reaches(from, to) && error is null) inbox.OnResponse(from, request, response);
+            if (network.Reaches(from, to) && error is null) inbox.OnResponse(from, CoreFixture.Address(from), request, response);
             else inbox.OnFailed(from, request);
         });
     }

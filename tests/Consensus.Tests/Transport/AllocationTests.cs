@@ -55,7 +55,7 @@ public sealed class AllocationTests
 
         public void OnSnapshot(InstallSnapshotRequest request, Stream state, IRaftReply reply) => throw new NotSupportedException();
 
-        public void OnResponse(string peerId, RaftRequest request, RaftResponse response) => _responded.SetResult();
+        public void OnResponse(string peerId, string address, RaftRequest request, RaftResponse response) => _responded.SetResult();
 
         public void OnFailed(string peerId, RaftRequest request) => _responded.SetException(new IOException("failed"));
     }

@@ -9,6 +9,8 @@ internal sealed class CollectingInbox : IRaftInbox
 {
     public ConcurrentQueue<(string Peer, RaftRequest Request, RaftResponse Response)> Responses { get; } = new();
 
+    public ConcurrentQueue<string> ReplyAddresses { get; } = new();
+
     public ConcurrentQueue<(string Peer, RaftRequest Request)> Failures { get; } = new();
 
     public ConcurrentQueue<(RaftRequest Request, IRaftReply Reply)> Requests { get; } = new();
@@ -30,7 +32,11 @@ internal sealed class CollectingInbox : IRaftInbox
         if (Receive is { } receive) _ = ReceiveAsync(receive(request, state), reply);
     }
 
-    public void OnResponse(string peerId, RaftRequest request, RaftResponse response) => Responses.Enqueue((peerId, request, response));
+    public void OnResponse(string peerId, string address, RaftRequest request, RaftResponse response)
+    {
+        ReplyAddresses.Enqueue(address);
+        Responses.Enqueue((peerId, request, response));
+    }
 
     public void OnFailed(string peerId, RaftRequest request) => Failures.Enqueue((peerId, request));
 

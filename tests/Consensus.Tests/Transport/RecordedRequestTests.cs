@@ -87,7 +87,7 @@ public sealed class RecordedRequestTests : IDisposable
 
         public void OnSnapshot(InstallSnapshotRequest request, Stream state, IRaftReply reply) => _ = ReadAsync(state, reply);
 
-        public void OnResponse(string peerId, RaftRequest request, RaftResponse response) => Assert.Fail("nothing was sent");
+        public void OnResponse(string peerId, string address, RaftRequest request, RaftResponse response) => Assert.Fail("nothing was sent");
 
         public void OnFailed(string peerId, RaftRequest request) => Assert.Fail("nothing was sent");
 
