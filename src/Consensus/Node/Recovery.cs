@@ -29,7 +29,7 @@ internal sealed class Recovery(ILogStore log, ISnapshotStore snapshots, IStateMa
             TermSpans.Empty,
             configuration,
             configuration);
-        if (log.LastIndex > snapshotIndex && Follows(snapshot)) state = ScanLog(state);
+        if (Follows(snapshot) && log.LastIndex > snapshotIndex) state = ScanLog(state);
         if (state.Latest.Index > 0)
         {
             Log.InitialConfiguration(logger, state.Latest.Index, RaftLoop.Describe(state.Latest.Configuration));
@@ -40,7 +40,8 @@ internal sealed class Recovery(ILogStore log, ISnapshotStore snapshots, IStateMa
 
     /// <summary>
     /// Resets the log and returns false if it conflicts with the snapshot. This happens if the server crashed between storing a leader's
-    /// snapshot and removing the log that the snapshot replaces.
+    /// snapshot and removing the log that the snapshot replaces. Even a log that ends at the snapshot's index must go, because new entries
+    /// would extend it, and the next start would discard them with it.
     /// </summary>
     private bool Follows(SnapshotMeta? snapshot)
     {

@@ -43,6 +43,43 @@ public class RecoveryTests
         Assert.InRange(second.Machine.Batches, 1, 2);
     }
 
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    [InlineData(4)]
+    public async Task A_log_that_a_snapshot_replaced_does_not_cost_later_entries(ulong lastIndex)
+    {
+        // The server crashed after it had stored a leader's snapshot of entry 3 in term 3, and before it had removed its log of term 2.
+        FakeSnapshotStore snapshots = new();
+        await using (ISnapshotSink sink = snapshots.Create(3, 3, SingleServer.SingleVoter, 1))
+        {
+            new FakeMachine().Capture().WriteTo(sink.Stream, CancellationToken.None);
+            await sink.CommitAsync();
+        }
+
+        FakeLogStore log = new();
+        for (ulong index = 1; index <= lastIndex; index++) log.Append([new LogEntry(index, 2, EntryType.Noop, default)]);
+        log.SetHardState(new HardState(3, 0, ""));
+        log.Sync();
+        await using (SingleServer first = await SingleServer.StartAsync(log, snapshots)) await first.ProposeAsync("after");
+
+        await using SingleServer second = await SingleServer.StartAsync(log.Crash(), snapshots);
+        Assert.Equal(["after"], second.Machine.Applied);
+    }
+
+    [Fact]
+    public async Task A_log_that_ends_with_the_last_entry_of_the_snapshot_is_retained()
+    {
+        SingleServer first = await SingleServer.StartAsync();
+        await first.ProposeAsync("one");
+        await first.Node.SnapshotAsync();
+        await first.DisposeAsync();
+        Assert.Equal(first.Snapshots.List()[0].Index, first.Log.LastIndex);
+
+        await using SingleServer second = await SingleServer.StartAsync(first.Log.Crash(), first.Snapshots);
+        Assert.Equal(1ul, second.Log.FirstIndex);
+    }
+
     [Fact]
     public async Task Large_entries_are_applied_a_few_at_a_time()
     {
