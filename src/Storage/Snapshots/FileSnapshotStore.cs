@@ -83,7 +83,15 @@ public sealed class FileSnapshotStore : ISnapshotStore
                 PlatformFiles.CreateDirectory(path + UnfinishedSuffix, PlatformFiles.PrivateDirectory);
                 CleanUp(() => _spare.MoveInto(path + UnfinishedSuffix));
                 var meta = new SnapshotMeta(id, index, term, configuration, configurationIndex, Size: 0);
-                return new FileSnapshotSink(this, path, meta, _format);
+                try
+                {
+                    return new FileSnapshotSink(this, path, meta, _format);
+                }
+                catch
+                {
+                    CleanUp(() => DeleteUnstarted(path + UnfinishedSuffix));
+                    throw;
+                }
             }
         }
     }
@@ -193,6 +201,14 @@ public sealed class FileSnapshotStore : ISnapshotStore
     {
         Directory.Move(path, path + UnfinishedSuffix);
         _spare.KeepOrDelete(path + UnfinishedSuffix);
+    }
+
+    /// <summary>Deletes a directory that has at most a state file. Listing it would fail if the process is out of descriptors.</summary>
+    private static void DeleteUnstarted(string unfinished)
+    {
+        var state = Path.Combine(unfinished, StateFile);
+        if (File.Exists(state)) GradualDeleter.Shared.Delete(state);
+        Directory.Delete(unfinished);
     }
 
     /// <summary>

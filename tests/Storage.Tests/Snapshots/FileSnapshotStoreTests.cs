@@ -93,6 +93,26 @@ public abstract class FileSnapshotStoreTests : IDisposable
     }
 
     [Fact]
+    public void Snapshot_whose_state_file_cannot_be_created_leaves_nothing()
+    {
+        // The snapshot's directory has the longest path that Linux accepts, so not even root can create a file in it.
+        int length = 4095 - "/snapshots/1-5-1700000000000.tmp".Length;
+        string deep = _directory.Path;
+        while (length - deep.Length > 250) deep = Path.Combine(deep, new string('d', 200));
+        deep = Directory.CreateDirectory(Path.Combine(deep, new string('d', length - deep.Length - 1))).FullName;
+        var store = new FileSnapshotStore(deep, new FakeTimeProvider(DateTimeOffset.FromUnixTimeMilliseconds(1_700_000_000_000)), _logger);
+
+        for (int attempt = 0; attempt < 2; attempt++)
+        {
+            IOException error = Assert.ThrowsAny<IOException>(() => store.Create(5, 1, Configuration, 1));
+            Assert.Contains(FileSnapshotStore.StateFile, error.Message, StringComparison.Ordinal);
+        }
+
+        Assert.Empty(Directory.GetFileSystemEntries(store.Location));
+        Assert.Empty(_logger.Messages);
+    }
+
+    [Fact]
     public async Task Unfinished_snapshot_is_invisible_and_removed_at_the_next_start()
     {
         var store = Store();
