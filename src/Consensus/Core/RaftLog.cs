@@ -26,6 +26,12 @@ internal sealed class RaftLog
     private TimeSpan _lastDue;
     private bool _hardStateLost;
 
+    /// <summary>
+    /// ID of the write that deletes the log which a snapshot replaced. If that write fails, the next one takes over. New entries must not
+    /// extend a log that conflicts with the snapshot, because the next start would discard them with it.
+    /// </summary>
+    private long _resetWrite;
+
     public RaftLog(RecoveredState state, RaftOutput output)
     {
         _output = output;
@@ -134,6 +140,7 @@ internal sealed class RaftLog
         if (_hardStateLost) _output.HardState = _hardState;
         _hardStateLost = false;
         _output.WriteId = ++_lastWrite;
+        _output.ResetLog |= _resetWrite == _lastWrite;
         _output.WriteGeneration = Generation;
         TimeSpan begun = _inflight.Count > 0 && _lastDue > now ? _lastDue : now;
         _lastDue = begun + TimeSpan.FromTicks(_pendingBytes * TimeSpan.TicksPerSecond / DiskSpeedMin);
@@ -181,6 +188,7 @@ internal sealed class RaftLog
         _cache.Clear();
         DurableIndex = _durable.LastIndex;
         Generation++;
+        if (_resetWrite > SettledWrite) _resetWrite = _lastWrite + 1;
         SettledWrite = _lastWrite;
         _hardStateLost = _hardState != _durableHardState;
         HardStateWrite = _hardStateLost ? _lastWrite + 1 : _lastWrite;
@@ -195,6 +203,7 @@ internal sealed class RaftLog
         _cache.Clear();
         _output.Entries.Clear();
         _output.ResetLog = true;
+        _resetWrite = _lastWrite + 1;
         _truncatedFrom = 0;
         _pendingBytes = 0;
         _view = new View(TermSpans.Empty, index, configuration);

@@ -168,6 +168,28 @@ public class FollowerTests
     }
 
     [Fact]
+    public void The_log_that_a_snapshot_replaces_is_deleted_again_until_that_write_succeeds()
+    {
+        // New entries would otherwise follow the conflicting entry 3 on the disk, and the next start would discard them with it.
+        CoreFixture fixture = new(CoreFixture.Holding(Three, 1, 1, 1, 1));
+        InstallSnapshotRequest request = new(2, "b:8300", 3, 2, new ConfigurationPoint(Three, 1));
+        fixture.Step((core, now) => core.OnSnapshotRequest(now, request, fixture));
+        fixture.CompleteWrites();
+        fixture.Step((core, now) => core.OnSnapshotInstalled(now, fixture.Install!, success: true));
+        fixture.FailWrites();
+        fixture.Step((core, now) => core.OnAppendRequest(now, CoreFixture.Entries(2, 3, 2, 3, 2), fixture));
+        fixture.FailWrites();
+        Assert.True(fixture.Append(CoreFixture.Entries(2, 3, 2, 3, 2)).Success);
+        Assert.Equal(3, fixture.LogResets);
+
+        // A later failure must not delete the acknowledged entry 4.
+        fixture.Step((core, now) => core.OnAppendRequest(now, CoreFixture.Entries(2, 4, 2, 3, 2), fixture));
+        fixture.FailWrites();
+        Assert.True(fixture.Append(CoreFixture.Entries(2, 4, 2, 3, 2)).Success);
+        Assert.Equal(3, fixture.LogResets);
+    }
+
+    [Fact]
     public void A_snapshot_that_matches_the_log_retains_the_later_entries()
     {
         CoreFixture fixture = new(CoreFixture.Holding(Three, 1, 1, 1, 1));

@@ -37,6 +37,9 @@ internal sealed class CoreFixture
 
     public List<HardState> HardStates { get; } = [];
 
+    /// <summary>The number of writes that began by deleting the whole log.</summary>
+    public int LogResets { get; private set; }
+
     public SnapshotInstall? Install { get; private set; }
 
     public bool InstallCancelled { get; private set; }
@@ -83,6 +86,7 @@ internal sealed class CoreFixture
         Core.Flush(Now);
         if (_output.WriteId != 0) _writes.Enqueue((_output.WriteId, _output.WriteGeneration));
         if (_output.HardState is { } state) HardStates.Add(state);
+        if (_output.ResetLog) LogResets++;
         Written.AddRange(_output.Entries);
         Sent.AddRange(_output.Requests.Select(r => (r.Peer.Id, r.Request)));
         Replies.AddRange(_output.Replies.Select(r => r.Response));
