@@ -4,12 +4,13 @@ namespace Consul.Fast.Consensus.Core;
 internal static class AddresseeRule
 {
     /// <summary>
-    /// Returns whether a server accepts a request. A server that its own configuration lists accepts none that is meant for another server,
-    /// because the caller would count it twice. An unlisted server may have replaced the addressee after the loss of a disk, and the
-    /// cluster may need its replies to elect the leader that will add it.
+    /// Returns whether a server accepts a request. A server that has been listed in a configuration accepts none that is meant for another
+    /// server, because the caller would count it twice. That outlasts its removal: autopilot removes one of the servers that have exchanged
+    /// addresses. A server that was never listed may have replaced the addressee after the loss of a disk, and the cluster may need its
+    /// replies to elect the leader that will add it.
     /// </summary>
-    /// <param name="configuration">The receiver's latest configuration.</param>
+    /// <param name="hasBeenListed">The receiver's <see cref="RaftCore.HasBeenListed"/>.</param>
     /// <param name="addressee">The ID that the caller named; empty for Consul and earlier releases, which name none.</param>
-    public static bool Accepts(string serverId, ClusterConfiguration configuration, string addressee) =>
-        addressee.Length == 0 || addressee == serverId || !ConfigurationRules.Contains(configuration, serverId);
+    public static bool Accepts(string serverId, bool hasBeenListed, string addressee) =>
+        addressee.Length == 0 || addressee == serverId || !hasBeenListed;
 }

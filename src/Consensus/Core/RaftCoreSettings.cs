@@ -43,4 +43,7 @@ internal sealed record RecoveredState(
 {
     public static readonly RecoveredState Empty = new(
         new HardState(0, 0, ""), 0, 0, ConfigurationPoint.None, 1, 0, TermSpans.Empty, ConfigurationPoint.None, ConfigurationPoint.None);
+
+    /// <summary>The server IDs in the snapshot's configuration and in those of the log, including servers that were removed.</summary>
+    public IReadOnlyCollection<string> ListedIds { get; init; } = [];
 }

@@ -57,7 +57,7 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
     ulong IRaftInbox.Term => _parts.StatusPublisher.Status.Term;
 
     string? IRaftInbox.CheckAddressee(string addressee) =>
-        AddresseeRule.Accepts(_core.ServerId, _parts.StatusPublisher.Configuration.Configuration, addressee) ? null
+        AddresseeRule.Accepts(_core.ServerId, _core.HasBeenListed, addressee) ? null
             : $"this address now belongs to server {_core.ServerId}, not to {addressee}";
 
     void IRaftInbox.OnRequest(RaftRequest request, IRaftReply reply) => PostInline(new RequestItem(request, reply));

@@ -162,8 +162,6 @@ public sealed class RaftNode : IConsensus, IAsyncDisposable
         _snapshotter = new Snapshotter(_options, _apply, _loop, _snapshots, _snapshotLock, _statusPublisher, _timers, _metrics, _logger);
         _loop.WantSnapshot = _snapshotter.Want;
         _restore = new UserRestore(_loop, _apply, _snapshots, _snapshotLock, _logger);
-        // The transport checks the addressee of its first request against the published configuration.
-        _statusPublisher.Publish(core);
         _writer.Start();
         _transport.Start(_loop);
         _loop.Post(new StartItem());

@@ -11,6 +11,8 @@ internal sealed class Recovery(ILogStore log, ISnapshotStore snapshots, IStateMa
     /// <summary>Describes the snapshots that could not be restored.</summary>
     private readonly List<string> _damages = [];
 
+    private readonly HashSet<string> _listedIds = [];
+
     /// <exception cref="InvalidDataException">No snapshot is readable, or the log does not follow it.</exception>
     public RecoveredState Run()
     {
@@ -29,14 +31,18 @@ internal sealed class Recovery(ILogStore log, ISnapshotStore snapshots, IStateMa
             TermSpans.Empty,
             configuration,
             configuration);
+        AddListedIds(configuration.Configuration);
         if (Follows(snapshot) && log.LastIndex > snapshotIndex) state = ScanLog(state);
         if (state.Latest.Index > 0)
         {
             Log.InitialConfiguration(logger, state.Latest.Index, RaftLoop.Describe(state.Latest.Configuration));
         }
 
-        return state;
+        return state with { ListedIds = _listedIds };
     }
+
+    private void AddListedIds(ClusterConfiguration configuration) =>
+        _listedIds.UnionWith(configuration.Servers.Select(static server => server.Id));
 
     /// <summary>
     /// Resets the log and returns false if it conflicts with the snapshot. This happens if the server crashed between storing a leader's
@@ -99,6 +105,7 @@ internal sealed class Recovery(ILogStore log, ISnapshotStore snapshots, IStateMa
             {
                 terms = terms.With(entry.Index, entry.Term);
                 if (entry.Index <= state.SnapshotIndex || !ConfigurationCodec.TryDecode(entry, out ClusterConfiguration decoded)) continue;
+                AddListedIds(decoded);
                 committed = latest;
                 latest = new ConfigurationPoint(decoded, entry.Index);
             }

@@ -31,8 +31,9 @@ public sealed class ReusedAddressTests
     public void Listed_server_rejects_requests_for_another(string server, string addressee, bool isAccepted)
     {
         ClusterConfiguration configuration = new([.. Five.Servers, new RaftServer(Suffrage.NonVoter, "replica", "replica:8300")]);
-        Assert.Equal(isAccepted, AddresseeRule.Accepts(server, configuration, addressee));
-        Assert.True(AddresseeRule.Accepts(server, ClusterConfiguration.Empty, addressee));
+        RaftCore core = new CoreFixture(CoreFixture.Holding(configuration, 1), server).Core;
+        Assert.Equal(isAccepted, AddresseeRule.Accepts(server, core.HasBeenListed, addressee));
+        Assert.True(AddresseeRule.Accepts(server, new CoreFixture(id: server).Core.HasBeenListed, addressee));
     }
 
     [Theory]

@@ -42,20 +42,29 @@ public sealed class AddresseeTests : IDisposable
         await using LiveServer server = await StartAsync(isListed: false);
         using RawPeer peer = await RawPeer.DialAsync(server.Port.Port);
         Assert.Equal(Accepted, await GreetAsync(peer, "b"));
-        await AppendConfigurationAsync(1, CoreFixture.Cluster("b", "c"));
-        await AppendConfigurationAsync(2, CoreFixture.Cluster("a", "c"));
+        await AppendConfigurationAsync(server, peer, 1, CoreFixture.Cluster("b", "c"));
+        await AppendConfigurationAsync(server, peer, 2, CoreFixture.Cluster("a", "c"));
         Assert.Equal(Rejected, await CallAsync(peer, static output => RequestEncoder.Write(output, s_heartbeat)));
+    }
 
-        async Task AppendConfigurationAsync(ulong index, ClusterConfiguration configuration)
+    [Fact]
+    public async Task Removed_server_replies_for_no_other_even_after_a_restart()
+    {
+        LiveServer removed = await StartAsync(isListed: false);
+        await using (removed)
         {
-            Assert.Equal("", await CallAsync(peer, output =>
-            {
-                RequestEncoder.WriteAppendHead(output, 1);
-                LogEntryCodec.Write(new(output), new LogEntry(index, 3, EntryType.Configuration, ConfigurationCodec.Encode(configuration)));
-                RequestEncoder.WriteAppendTail(output, new AppendRequest(3, Sender, index - 1, index == 1 ? 0ul : 3ul, null, 1, 0));
-            }));
-            await Until.True(() => server.Node.Configuration.Index == index, "the configuration");
+            using RawPeer leader = await RawPeer.DialAsync(removed.Port.Port);
+            await AppendConfigurationAsync(removed, leader, 1, CoreFixture.Cluster("a", "b", "c"));
+            await AppendConfigurationAsync(removed, leader, 2, CoreFixture.Cluster("b", "c"));
+            await AppendConfigurationAsync(removed, leader, 3, CoreFixture.Cluster("b", "c", "d"));
+            Assert.Equal(Rejected, await GreetAsync(leader, "b"));
         }
+
+        await using LiveServer server = new("a", _timers, log: removed.Log);
+        await server.Node.StartAsync();
+        using RawPeer peer = await RawPeer.DialAsync(server.Port.Port);
+        Assert.Equal(Rejected, await GreetAsync(peer, "b"));
+        Assert.Equal(Accepted, await GreetAsync(peer, "a"));
     }
 
     [Fact]
@@ -122,5 +131,16 @@ public sealed class AddresseeTests : IDisposable
         foreach (RaftRequest request in requests) ((IRaftTransport)transport).Send(new PeerRequest(peer, request));
         await Until.True(() => inbox.Responses.Count + inbox.Failures.Count == requests.Length, "all results");
         return inbox;
+    }
+
+    private static async Task AppendConfigurationAsync(LiveServer server, RawPeer peer, ulong index, ClusterConfiguration configuration)
+    {
+        Assert.Equal("", await CallAsync(peer, output =>
+        {
+            RequestEncoder.WriteAppendHead(output, 1);
+            LogEntryCodec.Write(new(output), new LogEntry(index, 3, EntryType.Configuration, ConfigurationCodec.Encode(configuration)));
+            RequestEncoder.WriteAppendTail(output, new AppendRequest(3, Sender, index - 1, index == 1 ? 0ul : 3ul, null, 1, 0));
+        }));
+        await Until.True(() => server.Node.Configuration.Index == index, "the configuration");
     }
 }
