@@ -45,7 +45,10 @@ internal sealed class ServerSurvey(
     {
         using var deadline = new TimeoutSource(s_timeout, server.Time, cancellation);
         (ServerCondition Known, RpcServerAddress? Address)[] servers = Find();
-        ServerCondition[] found = await Task.WhenAll(servers.Select(each => QueryAsync(each.Known, each.Address, token, deadline.Token)));
+        ServerCondition[] found = await Task.WhenAll(servers.Select(each =>
+            FindNewOwner(each.Known, servers.Select(static other => other.Known)) is { } owner
+                ? Task.FromResult(each.Known with { Error = $"its address now belongs to {owner.Node}" })
+                : QueryAsync(each.Known, each.Address, token, deadline.Token)));
         // The replies may reveal a recovery that this server or the replying servers did not know about.
         foreach (ServerCondition each in found) cluster.Known.Observe(each.Report.Cluster);
         return
@@ -73,6 +76,10 @@ internal sealed class ServerSurvey(
         RpcResponse<RpcResult<TReply>> response = await pool.CallAsync(address, method.Call, request, cancellation);
         return response.Error ?? response.Value.Error;
     }
+
+    /// <summary>Returns the live server that has taken a missing server's address. Its reply must not count for both.</summary>
+    private static ServerCondition? FindNewOwner(ServerCondition known, IEnumerable<ServerCondition> servers) => known.Status == "alive"
+        ? null : servers.FirstOrDefault(other => other.Status == "alive" && other.Address == known.Address);
 
     private bool IsAbandoned(ServerReport report) => report.GivenUp || cluster.Known.IsSuperseded(report.Cluster);
 
