@@ -1,3 +1,5 @@
+using System.Net;
+
 namespace Consul.Fast.Cluster.Tests;
 
 /// <summary>
@@ -119,6 +121,15 @@ public sealed class ImportTests
         },
         "1.21-leave");
 
+    [Fact]
+    public Task Servers_import_at_each_others_recorded_addresses() => RunAsync(
+        async (cluster, servers) =>
+        {
+            foreach (ClusterAgent server in servers) await server.StartAsync();
+            await AssertImportedAsync(cluster, servers);
+        },
+        addresses: ["127.0.0.2", "127.0.0.3", "127.0.0.1"]);
+
     private static string ReadId(ClusterAgent server) => File.ReadAllText(Path.Combine(server.DataDirectory, "node-id"));
 
     /// <summary>A server that still lacks the state may fail a stale read, but must not report that the key is missing.</summary>
@@ -140,15 +151,17 @@ public sealed class ImportTests
         }
     }
 
-    private static Task RunAsync(Func<VirtualCluster, ClusterAgent[], Task> test, string recording = "1.21-deposed") =>
+    private static Task RunAsync(
+        Func<VirtualCluster, ClusterAgent[], Task> test, string recording = "1.21-deposed", string[]? addresses = null) =>
         VirtualCluster.RunAsync(seed: 0, cluster =>
         {
+            addresses ??= ["10.0.0.1", "10.0.0.2", "10.0.0.3"];
             string[] flags =
             [
                 "-server", "-bootstrap-expect=3", "-retry-interval=1s", "-hcl=performance { raft_multiplier = 1 }",
-                .. Enumerable.Range(1, 3).Select(static host => $"-retry-join=10.0.0.{host}"),
+                .. addresses.Select(static address => $"-retry-join={address}"),
             ];
-            ClusterAgent[] servers = [cluster.Add("s1", flags), cluster.Add("s2", flags), cluster.Add("s3", flags)];
+            ClusterAgent[] servers = [.. addresses.Select((address, i) => cluster.Add($"s{i + 1}", IPAddress.Parse(address), flags))];
             foreach (ClusterAgent server in servers) ConsulRecording.Extract(recording, server.DataDirectory, server.Name);
             return test(cluster, servers);
         });
