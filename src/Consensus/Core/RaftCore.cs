@@ -92,12 +92,8 @@ internal sealed partial class RaftCore
     /// <summary>True if this server is the only voter, so elections and leadership verification need no peers.</summary>
     public bool IsSoleVoter { get; private set; }
 
-    /// <summary>Whether a configuration that this server recovered, or has had since, lists it. Any thread may read this.</summary>
-    public bool HasBeenListed
-    {
-        get => Volatile.Read(ref field);
-        private set => Volatile.Write(ref field, value);
-    }
+    /// <summary>Whether a configuration that this server recovered, or has had since, lists it.</summary>
+    public bool HasBeenListed { get; private set; }
 
     /// <summary>True while a write is pending or in flight.</summary>
     public bool HasWriteInFlight => _log.SettledWrite < _log.CurrentWrite;

@@ -36,6 +36,9 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
     private BootstrapItem? _bootstrap;
     private bool _isLeader;
 
+    /// <summary>A copy of <see cref="RaftCore.HasBeenListed"/> for the transport's threads.</summary>
+    private volatile bool _hasBeenListed;
+
     /// <param name="clock">Monotonic time since the node's epoch.</param>
     public RaftLoop(RaftLoopParts parts, RaftCore core, RaftOutput output, Func<TimeSpan> clock, string address)
     {
@@ -44,6 +47,7 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
         _output = output;
         _clock = clock;
         _address = address;
+        _hasBeenListed = core.HasBeenListed;
         _pending = new PendingProposals(_finished);
         _timer = new DeadlineTimer(this, parts.Time);
     }
@@ -57,7 +61,7 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
     ulong IRaftInbox.Term => _parts.StatusPublisher.Status.Term;
 
     string? IRaftInbox.CheckAddressee(string addressee) =>
-        AddresseeRule.Accepts(_core.ServerId, _core.HasBeenListed, addressee) ? null
+        AddresseeRule.Accepts(_core.ServerId, _hasBeenListed, addressee) ? null
             : $"this address now belongs to server {_core.ServerId}, not to {addressee}";
 
     void IRaftInbox.OnRequest(RaftRequest request, IRaftReply reply) => PostInline(new RequestItem(request, reply));
@@ -141,6 +145,7 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
     {
         TimeSpan now = _clock();
         _core.Epoch = _parts.Time.GetUtcNow().UtcDateTime - now;
+        _hasBeenListed = _core.HasBeenListed;
         VerifyArrived(now);
         // One flush can unblock more work: a committed configuration allows the next change to start.
         do
