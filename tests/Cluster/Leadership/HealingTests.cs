@@ -95,13 +95,13 @@ public sealed class HealingTests
     {
         ClusterAgent[] servers = await cluster.StartVotersAsync(3);
         await servers.KillAllAsync();
-        (ClusterAgent Server, ClusterAgent Place)[] moves = [(servers[1], servers[2]), (servers[2], servers[1])];
+        (ClusterAgent Server, ClusterAgent Former)[] moves = [(servers[1], servers[2]), (servers[2], servers[1])];
         string peers = string.Join(
-            ',', moves.Select(static move => $$"""{"id":"{{move.Server.ReadNodeId()}}","address":"{{move.Place.Address}}:8300"}"""));
-        foreach ((ClusterAgent server, ClusterAgent place) in moves)
+            ',', moves.Select(static move => $$"""{"id":"{{move.Server.ReadNodeId()}}","address":"{{move.Former.Address}}:8300"}"""));
+        foreach ((ClusterAgent server, ClusterAgent former) in moves)
         {
             await File.WriteAllTextAsync(Path.Combine(server.DataDirectory, "raft", "peers.json"), $"[{peers}]");
-            await cluster.StartAtAsync(server, place.Address);
+            await cluster.StartAtAsync(server, former.Address);
         }
 
         await cluster.UntilHealedAsync();
