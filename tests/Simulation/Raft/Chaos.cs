@@ -8,18 +8,20 @@ namespace Consul.Fast.Simulation.Tests.Raft;
 /// Injects faults into a cluster at random times, and finally heals them. Each run omits some fault types, so that the remaining types are
 /// also tested without interference.
 /// </summary>
-internal sealed class Chaos
+internal sealed partial class Chaos
 {
     private readonly SimCluster _cluster;
     private readonly SeededRandom _random;
     private readonly List<Action> _harms = [];
     private readonly TimeSpan _pause;
+    private readonly DiskLoss _diskLoss;
     private bool _stopped;
 
     public Chaos(SimCluster cluster)
     {
         _cluster = cluster;
         _random = cluster.Random;
+        _diskLoss = new DiskLoss(cluster, _random);
         _pause = TimeSpan.FromMilliseconds(300 + _random.Below(2000));
         Add(4, () => Crash(_cluster.Pick(), Duration()));
         Add(2, () => Crash(_cluster.Pick(), TimeSpan.FromMilliseconds(_random.Below(100))));
@@ -47,6 +49,8 @@ internal sealed class Chaos
             Add(3, ChangeMemberAndCrash);
             Add(3, Move);
         }
+
+        AddOperatorFaults();
     }
 
     public void Start()
@@ -58,6 +62,7 @@ internal sealed class Chaos
         foreach (SimServer server in _cluster.Servers) server.Writer.SlowPerMille = Sometimes(30);
         _cluster.Limits.Start();
         DegradeLeader();
+        if (_cluster.Shape.ReusesAddresses) ReconcileForEver();
         HarmForEver();
     }
 
@@ -79,6 +84,8 @@ internal sealed class Chaos
             server.Applier.Lag = TimeSpan.Zero;
             if (server.IsPaused) server.Resume();
         }
+
+        EndStops();
     }
 
     /// <summary>Registers a fault type with a weight. Some runs omit it at random.</summary>
@@ -98,6 +105,7 @@ internal sealed class Chaos
     private void HarmForEver()
     {
         if (_stopped) return;
+        if (_cluster.Shape.LosesDisks) _diskLoss.CopyAll();
         if (_harms.Count > 0) _harms[(int)_random.Below((ulong)_harms.Count)]();
         if (_random.Below(6) == 0) _cluster.Network.Join();
         _cluster.Time.After(_random.Spread(_pause), HarmForEver);

@@ -21,17 +21,21 @@ internal sealed class CommitLedger(SimCluster cluster)
     /// <summary>The number of terms that had a leader.</summary>
     public int Leaders => _leaders.Count;
 
+    /// <summary>Raised when a server wins an election, before it has sent anything as the leader.</summary>
+    public event Action<SimServer>? Elected;
+
     public bool HasCommitOf(ulong term) => _termsWithCommits.Contains(term);
 
-    /// <summary>Checks that a term has at most one leader, and that the leader has every entry committed in earlier terms.</summary>
+    /// <summary>Checks that a term is won at most once, and that the leader has every entry committed in earlier terms.</summary>
     public void OnLeader(SimServer server)
     {
         ulong term = server.Core.Term;
-        if (!_leaders.TryAdd(term, server.Id) && _leaders[term] != server.Id)
+        if (!_leaders.TryAdd(term, server.Id))
         {
-            throw new InvariantException($"{server.Id} and {_leaders[term]} both lead term {term}");
+            throw new InvariantException($"{server.Id} wins term {term}, which {_leaders[term]} has won before");
         }
 
+        Elected?.Invoke(server);
         bool astray = !IsOfThis(server.Core.SnapshotIndex, server.Core.SnapshotTerm);
         for (ulong index = astray ? 1 : server.Core.SnapshotIndex + 1; index <= CommitIndex; index++)
         {
@@ -88,6 +92,14 @@ internal sealed class CommitLedger(SimCluster cluster)
         Line line = _lines[(int)server.AppliedIndex - 1];
         line.State ??= server.Machine.State;
         if (line.State != server.Machine.State) throw new InvariantException($"{server.Id} has another state at {server.AppliedIndex}");
+    }
+
+    /// <summary>Checks that a restarted server still has the entries that it had committed. A user restore may replace them.</summary>
+    public void OnStart(SimServer server)
+    {
+        if (server.Core.LastIndex >= server.Record.CommitIndex || cluster.Shape.Restores) return;
+        throw new InvariantException(
+            $"{server.Id} restarts with entries up to {server.Core.LastIndex}, but had committed {server.Record.CommitIndex}");
     }
 
     /// <summary>Checks the invariants after each step of a server.</summary>

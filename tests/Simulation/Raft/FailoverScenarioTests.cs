@@ -198,6 +198,29 @@ public class FailoverScenarioTests
         Assert.True(leader.Core.FirstIndex + 10 > leader.Core.SnapshotIndex, "the retained entries were not released");
     });
 
+    [Fact]
+    public void A_failed_write_after_a_snapshot_costs_no_entries_at_the_next_start() => Run((cluster, leader, followers) =>
+    {
+        // The deposed leader's log conflicts with the snapshot that it receives, and reaches beyond it.
+        cluster.Network.Split(cluster.Servers, server => server == leader ? 1 : 0);
+        for (int i = 0; i < 1000; i++) leader.Step(static (core, now) => core.Propose(now, EntryType.Barrier, default));
+        AssertReplaced(cluster, leader, 10);
+        cluster.Run(Seconds(2));
+        foreach (SimServer server in followers) server.TakeSnapshot();
+        cluster.Run(Seconds(1));
+        leader.Writer.Latency = Seconds(0.2);
+        cluster.Network.Join();
+        Assert.True(cluster.RunUntil(() => leader.Core.SnapshotIndex > 0, Seconds(20)));
+        leader.Writer.Faulty = true;
+        cluster.Run(Seconds(0.5));
+        (leader.Writer.Faulty, leader.Writer.Latency) = (false, default);
+        Assert.True(cluster.RunUntil(() => leader.Core.CommitIndex > leader.Core.SnapshotIndex, Seconds(20)));
+        ulong committed = leader.Core.CommitIndex;
+        leader.Crash(rejectsQuickly: true);
+        leader.Start();
+        Assert.InRange(committed, 0ul, leader.Core.LastIndex);
+    }, seeds: 1);
+
     private static TimeSpan Seconds(double seconds) => TimeSpan.FromSeconds(seconds);
 
     /// <summary>Lets the stopping servers return, so that the run's final checks find a healthy cluster.</summary>

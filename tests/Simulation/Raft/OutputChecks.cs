@@ -38,6 +38,12 @@ internal sealed class OutputChecks(SimCluster cluster)
         for (ulong index = server.Core.DurableIndex + 1; index <= server.Record.LastIndex; index++) _entries.Remove((index, server.Core.Term));
     }
 
+    /// <summary>Forgets the votes of a server that has lost its disk, as the server itself does.</summary>
+    public void OnDiskLost(SimServer server)
+    {
+        foreach ((string, ulong) vote in _votes.Keys.Where(key => key.Server == server.Id).ToArray()) _votes.Remove(vote);
+    }
+
     private void CheckEntries(SimServer server, List<LogEntry> entries)
     {
         ulong prevTerm = 0;
@@ -112,6 +118,8 @@ internal sealed class OutputChecks(SimCluster cluster)
             case InstallSnapshotResponse { Success: true }:
                 CheckTerm(server, response.Term);
                 break;
+            case TimeoutNowResponse { IsDeclined: false } when server.IsStopping && !server.IsLeader:
+                throw new InvariantException($"{server.Id} accepts a leadership transfer although it is stopping");
         }
     }
 
@@ -119,8 +127,11 @@ internal sealed class OutputChecks(SimCluster cluster)
     private void CheckHandOver(SimServer server, string targetId)
     {
         if (!server.Core.Latest.Configuration.IsVoter(targetId)) throw new InvariantException($"{server.Id} hands over to {targetId}, not a voter");
+        // An older peer may have acknowledged the entries in the target's name.
+        if (cluster.Shape.HasOlderPeers) return;
         ulong term = server.Core.LastTerm;
-        if (!cluster.Find(targetId)!.Disk.HeldOnce(server.Core.LastIndex, term))
+        SimServer target = cluster.Find(targetId)!;
+        if (!target.Disk.HeldOnce(server.Core.LastIndex, term) && server.Core.LastIndex > target.Record.LostIndex)
         {
             throw new InvariantException($"{server.Id} hands over to {targetId}, which lacks entry {server.Core.LastIndex} of term {term}");
         }

@@ -8,11 +8,14 @@ public class RaftSimulationTests
 {
     private const int SeedsPerShape = 80;
 
+    /// <summary>For the shapes that reuse addresses or lose disks. <see cref="RegressionSeeds"/> has their rare schedules.</summary>
+    private const int FewSeeds = 12;
+
     [Theory]
     [MemberData(nameof(Shapes))]
     public void Clusters_stay_correct_through_faults_and_recover(string shape)
     {
-        foreach (ulong seed in Seeds())
+        foreach (ulong seed in Seeds(SimShape.Parse(shape)))
         {
             if (new SimRun(seed, SimShape.Parse(shape)).Execute() is { } failure) Assert.Fail(failure);
         }
@@ -34,10 +37,11 @@ public class RaftSimulationTests
         return (run.Events, run.Committed);
     }
 
-    private static IEnumerable<ulong> Seeds()
+    private static IEnumerable<ulong> Seeds(SimShape shape)
     {
         if (Environment.GetEnvironmentVariable("RAFT_SEED") is { } one) return [ulong.Parse(one)];
-        int count = Environment.GetEnvironmentVariable("RAFT_SEEDS") is { } many ? int.Parse(many) : SeedsPerShape;
+        int usual = shape.ReusesAddresses || shape.LosesDisks ? FewSeeds : SeedsPerShape;
+        int count = Environment.GetEnvironmentVariable("RAFT_SEEDS") is { } many ? int.Parse(many) : usual;
         return Enumerable.Range(1, count).Select(i => (ulong)i);
     }
 }

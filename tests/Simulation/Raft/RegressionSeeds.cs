@@ -24,6 +24,13 @@ public class RegressionSeeds
         { "3+0", 50, "a read that a round from before it would confirm" },
         { "3+0", 62, "a read that nobody would confirm" },
         { "2+2m", 1135, "a failed write took the removal of the last peer with it, and the leader went on in its term" },
+        { "3+0xds", 10, "a former leader that returned with older data got the votes of its old term again" },
+        { "3+0xds", 38, "a stopping server that would accept a leadership transfer" },
+        { "3+0xds", 72, "a stopping server that would abstain, although the only willing voter is behind" },
+        { "3+0as", 27, "a second server at a candidate's address won the same term" },
+        { "5+0ao", 16, "a candidate dialed its own address, and counted its vote twice" },
+        { "5+0a", 210, "a removed server replied for a voter, and a committed entry was lost" },
+        { "5+0a", 801, "the same after the removed server had restarted" },
     };
 
     [Theory]

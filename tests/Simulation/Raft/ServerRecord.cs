@@ -23,8 +23,14 @@ internal sealed class ServerRecord
     /// <summary>The highest index that a stale read could have observed, across restarts.</summary>
     public ulong Shown { get; set; }
 
+    /// <summary>The highest index that the server lost with a disk. A leader may still believe that the server has it.</summary>
+    public ulong LostIndex { get; private set; }
+
     /// <summary>Records the state that the server recovered from disk on startup.</summary>
     public void OnStart(SimServer server) => Take(server.Core);
+
+    /// <summary>Releases the server from what it has committed and served.</summary>
+    public void OnDiskLost(ulong lastIndex) => (LostIndex, CommitIndex, Shown) = (Math.Max(LostIndex, lastIndex), 0, 0);
 
     public void Take(RaftCore core)
     {

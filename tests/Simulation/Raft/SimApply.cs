@@ -79,7 +79,7 @@ internal sealed class SimApply(SimServer server, SimCluster cluster, SimMachine 
             throw new InvariantException($"{server.Id} cannot read committed entry {index}");
         }
 
-        cluster.Ledger.OnApply(server, entry);
+        if (cluster.IsChecked) cluster.Ledger.OnApply(server, entry);
         if (entry.Type is EntryType.Command or EntryType.Barrier)
         {
             MachineIndex = index;
@@ -90,7 +90,7 @@ internal sealed class SimApply(SimServer server, SimCluster cluster, SimMachine 
         if (entry.Type == EntryType.Command) machine.Apply([entry], _result);
         else if (ConfigurationCodec.TryDecode(entry, out ClusterConfiguration decoded)) Configuration = new(decoded, index);
         AppliedIndex = index;
-        cluster.Ledger.OnState(server);
+        if (cluster.IsChecked) cluster.Ledger.OnState(server);
         waiter?.Invoke((bool)_result[0]!);
     }
 }

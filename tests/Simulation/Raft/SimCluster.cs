@@ -23,6 +23,7 @@ internal sealed class SimCluster
         DiskRandom = new SeededRandom(seeds.NextUInt64());
         SeededRandom limits = new(seed ^ 0x11317);
         Network = new SimNetwork(this, new SeededRandom(seeds.NextUInt64()), limits);
+        Gossip = new SimGossip(this, new SeededRandom(seed ^ 0x605519));
         Checks = new OutputChecks(this);
         Ledger = new CommitLedger(this);
         Servers = [.. Enumerable.Range(0, shape.Servers).Select(i => new SimServer(this, i))];
@@ -43,11 +44,16 @@ internal sealed class SimCluster
     /// <summary>Injects disk-full faults. Has its own random stream, so it does not affect the other faults.</summary>
     public LimitHarm Limits { get; }
 
+    /// <summary>Whether the invariants are checked. A scenario turns them off to show the effects of a fault that Raft excludes.</summary>
+    public bool IsChecked { get; set; } = true;
+
     public OutputChecks Checks { get; }
 
     public CommitLedger Ledger { get; }
 
     public SimNetwork Network { get; }
+
+    public SimGossip Gossip { get; }
 
     public SimServer[] Servers { get; }
 
@@ -59,6 +65,9 @@ internal sealed class SimCluster
     public SimServer? Leader => Servers.Where(s => s.IsLeader).MaxBy(s => s.Core.Term);
 
     public SimServer? Find(string id) => Array.Find(Servers, s => s.Id == id);
+
+    /// <summary>Returns the server that has the address now, whether it is up or down.</summary>
+    public SimServer? FindAt(string address) => Array.Find(Servers, s => s.Address == address);
 
     public SimServer Pick() => Servers[Random.Below((ulong)Servers.Length)];
 

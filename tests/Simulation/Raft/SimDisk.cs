@@ -23,6 +23,23 @@ internal sealed class SimDisk : ILogStore, ISnapshotStore
 
     public string Location => "disk";
 
+    /// <summary>The newest entry in the log or the snapshot.</summary>
+    public (ulong Index, ulong Term) LastEntry =>
+        LastIndex > SnapshotIndex ? (LastIndex, _entries[^1].Term) : (SnapshotIndex, _snapshots.Count == 0 ? 0 : _snapshots[0].Meta.Term);
+
+    public DiskImage Copy() => new(HardState, [.. _entries], [.. _snapshots]);
+
+    /// <summary>Replaces everything on the disk, including what was synced.</summary>
+    public void Load(DiskImage image)
+    {
+        HardState = image.HardState;
+        _entries.Clear();
+        _everWritten.Clear();
+        Append(image.Entries);
+        _snapshots.Clear();
+        _snapshots.AddRange(image.Snapshots);
+    }
+
     public void Append(ReadOnlySpan<LogEntry> entries)
     {
         foreach (LogEntry entry in entries)
@@ -101,4 +118,10 @@ internal sealed class SimDisk : ILogStore, ISnapshotStore
 
     public ISnapshotSink Create(ulong index, ulong term, ClusterConfiguration configuration, ulong configurationIndex) =>
         throw new NotSupportedException("snapshots are stored whole");
+}
+
+/// <summary>The contents of a disk at one instant.</summary>
+internal sealed record DiskImage(HardState HardState, LogEntry[] Entries, (SnapshotMeta Meta, byte[] State)[] Snapshots)
+{
+    public static readonly DiskImage Empty = new(new HardState(0, 0, ""), [], []);
 }

@@ -22,11 +22,17 @@ internal sealed class SimCall(SimServer sender, int senderLife, RaftRequest requ
     public bool HasReply { get; set; }
 
     public TimeSpan SentAt { get; init; }
+
+    /// <summary>The ID of the server for which the request is meant.</summary>
+    public required string PeerId { get; init; }
+
+    /// <summary>The address that the sender dialed, at which another server may be listening.</summary>
+    public required string Address { get; init; }
 }
 
 /// <summary>
 /// The simulated network. Drops, delays, duplicates and reorders messages, and cuts links in one direction. Every RPC completes with a
-/// reply or a timeout.
+/// reply or a timeout. A request goes to whichever server has the dialed address, and the product's rules decide whether it counts.
 /// </summary>
 /// <param name="limits">Decides how many entries fit into a request whose entries are read from the log.</param>
 internal sealed class SimNetwork(SimCluster cluster, SeededRandom random, SeededRandom limits)
@@ -83,24 +89,25 @@ internal sealed class SimNetwork(SimCluster cluster, SeededRandom random, Seeded
         // The request passed back to the core must reflect what was actually sent.
         RaftRequest sent = peerRequest.Request;
         if (request is AppendRequest append && sent is AppendRequest { Entries: null } query) sent = query with { Count = append.Count };
-        SimCall call = new(sender, sender.Life, sent, request, state) { SentAt = cluster.Time.Now };
         string peerId = peerRequest.Peer.Id;
-        SimServer? target = cluster.Find(peerId);
+        string address = cluster.Gossip.GetAddress(sender, peerId) ?? peerRequest.Peer.Address;
+        SimCall call = new(sender, sender.Life, sent, request, state) { SentAt = cluster.Time.Now, PeerId = peerId, Address = address };
+        SimServer? target = cluster.FindAt(address);
         if (request is PreVoteRequest && target is not null && (sender.IsForeign || target.IsForeign))
         {
             // A server without pre-vote support starts an election immediately, and the transport reports its pre-vote as granted.
-            cluster.Time.After(Delay(), () => Finish(call, peerId, new PreVoteResponse(0, Granted: true)));
+            cluster.Time.After(Delay(), () => Finish(call, target, new PreVoteResponse(0, Granted: true)));
             return;
         }
 
         if (target is null || request is null || (!target.IsUp && target.RejectsQuickly))
         {
-            cluster.Time.After(Delay(), () => Finish(call, peerId, null));
+            cluster.Time.After(Delay(), () => Fail(call));
             return;
         }
 
         TimeSpan transit = request is InstallSnapshotRequest ? SnapshotDelay : TimeSpan.Zero;
-        cluster.Time.After(CallTimeout + (2 * transit), () => Finish(call, peerId, null));
+        cluster.Time.After(CallTimeout + (2 * transit), () => Fail(call));
         bool isLarge = request is InstallSnapshotRequest or AppendRequest { Count: > 0 };
         if (isLarge && (DropsLargePackets.Contains(sender) || DropsLargePackets.Contains(target))) return;
         int copies = Chance(DuplicatePerMille) ? 2 : 1;
@@ -116,7 +123,7 @@ internal sealed class SimNetwork(SimCluster cluster, SeededRandom random, Seeded
         // Consul's last index covers only the entries that it has stored.
         if (responder.IsForeign && call.Request is AppendRequest { Heartbeat: true } && response is AppendResponse heartbeat)
             response = heartbeat with { LastLog = responder.Core.DurableIndex };
-        Carry(responder, call.Sender, () => Finish(call, responder.Id, response));
+        Carry(responder, call.Sender, () => Finish(call, responder, response));
     }
 
     /// <summary>Delivers a message to or from a client. It may be lost or delayed, but partitions do not affect it.</summary>
@@ -136,8 +143,20 @@ internal sealed class SimNetwork(SimCluster cluster, SeededRandom random, Seeded
         });
     }
 
-    private static void Deliver(SimServer target, SimCall call, RaftRequest request) => target.Step((core, now) =>
+    private bool Accepts(SimServer target, SimCall call)
     {
+        bool isNamed = !cluster.Shape.HasOlderPeers && !call.Sender.IsForeign && !target.IsForeign;
+        return AddresseeRule.Accepts(target.Id, target.Core.HasBeenListed, isNamed ? call.PeerId : "");
+    }
+
+    private void Deliver(SimServer target, SimCall call, RaftRequest request) => target.Step((core, now) =>
+    {
+        if (!Accepts(target, call))
+        {
+            Carry(target, call.Sender, () => Fail(call));
+            return;
+        }
+
         target.HearsPast |= call.SentAt < target.StartedAt;
         switch (request)
         {
@@ -159,34 +178,20 @@ internal sealed class SimNetwork(SimCluster cluster, SeededRandom random, Seeded
         }
     });
 
-    private static void Finish(SimCall call, string peerId, RaftResponse? response)
+    private static void Finish(SimCall call, SimServer responder, RaftResponse response) => End(call, (core, now) =>
+    {
+        if (call.Request is AppendRequest request && response is AppendResponse { Success: true })
+            call.Sender.OnAccepted(responder.Id, request.SentAt);
+        core.OnResponse(now, call.PeerId, call.Address, call.Request, response);
+    });
+
+    private static void Fail(SimCall call) => End(call, (core, now) => core.OnRequestFailed(now, call.PeerId, call.Request));
+
+    private static void End(SimCall call, Action<RaftCore, TimeSpan> report)
     {
         if (call.HasReply || call.SenderLife != call.Sender.Life) return;
         call.HasReply = true;
-        call.Sender.Step((core, now) =>
-        {
-            switch (call.Request, response)
-            {
-                case (AppendRequest request, AppendResponse reply):
-                    if (reply.Success) call.Sender.OnAccepted(peerId, request.SentAt);
-                    core.OnAppendResponse(now, peerId, request, reply);
-                    break;
-                case (VoteRequest request, VoteResponse result):
-                    core.OnVoteResponse(now, peerId, request, result);
-                    break;
-                case (PreVoteRequest request, PreVoteResponse actual):
-                    core.OnPreVoteResponse(now, peerId, request, actual);
-                    break;
-                case (TimeoutNowRequest, TimeoutNowResponse { IsDeclined: false }):
-                    break;
-                case (InstallSnapshotRequest request, InstallSnapshotResponse installResponse):
-                    core.OnSnapshotResponse(now, peerId, request, installResponse);
-                    break;
-                default:
-                    core.OnRequestFailed(now, peerId, call.Request);
-                    break;
-            }
-        });
+        call.Sender.Step(report);
     }
 
     /// <summary>

@@ -54,6 +54,7 @@ internal sealed class SimRun(ulong seed, SimShape shape)
         // Let in-flight messages arrive and RPCs with lost replies time out.
         _cluster.Run(TimeSpan.FromSeconds(3));
         CheckProgress();
+        if (shape.ReusesAddresses) Demand(HasCorrectAddresses, RecoveryLimit, "the configuration does not get the servers' addresses");
         foreach (SimClient client in _cluster.Workload) client.Stopped = true;
         Demand(IsConverged, RecoveryLimit, "servers do not converge");
         CheckQuiet();
@@ -71,6 +72,9 @@ internal sealed class SimRun(ulong seed, SimShape shape)
             return _cluster.Workload.Select((c, i) => c.Succeeded > before[i] + 2).All(done => done);
         }, RecoveryLimit, "clients get nothing done after everything was repaired");
     }
+
+    private bool HasCorrectAddresses() =>
+        _cluster.Gossip.IsComplete && _cluster.Leader is { } leader && !Membership.CorrectAddresses(_cluster, leader);
 
     private bool IsConverged()
     {

@@ -89,7 +89,7 @@ internal sealed partial class SimServer
         _ready = false;
         if (role == RaftRole.Leader)
         {
-            _cluster.Ledger.OnLeader(this);
+            if (_cluster.IsChecked) _cluster.Ledger.OnLeader(this);
             After(TimeSpan.Zero, () => MakeReady(Core.Term));
             return;
         }

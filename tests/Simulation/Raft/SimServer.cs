@@ -31,7 +31,7 @@ internal sealed partial class SimServer
 
     public string Id { get; }
 
-    /// <summary>The server's current address. Addresses are never shared or reused.</summary>
+    /// <summary>The server's current address. No two servers have one address at the same time.</summary>
     public string Address { get; private set; }
 
     /// <summary>Whether the server lacks pre-vote support: it neither sends nor handles pre-vote requests.</summary>
@@ -57,6 +57,9 @@ internal sealed partial class SimServer
     public bool RejectsQuickly { get; private set; }
 
     public bool IsPaused => _cluster.Time.Now < _pausedUntil;
+
+    /// <summary>Whether the server declines leadership, which lasts until its process ends.</summary>
+    public bool IsStopping { get; private set; }
 
     public bool IsLeader => IsUp && Core.Role == RaftRole.Leader;
 
@@ -85,8 +88,8 @@ internal sealed partial class SimServer
         string members = string.Join(',', Core.Latest.Configuration.Servers.Select(s => s.Suffrage == Suffrage.Voter ? s.Id : $"({s.Id})"));
         return $"{Id} {Core.Role} term {Core.Term} leader '{Core.Leader}' log {Core.FirstIndex}-{Core.LastIndex}/{Core.LastTerm} " +
             $"durable {Core.DurableIndex} commit {Core.CommitIndex} applied {AppliedIndex} " +
-            $"snapshot {Core.SnapshotIndex}/{Core.SnapshotTerm} members {members}@{Core.Latest.Index} committed @{Core.Committed.Index}" +
-            (IsPaused ? " paused" : "");
+            $"snapshot {Core.SnapshotIndex}/{Core.SnapshotTerm} members {members}@{Core.Latest.Index} committed @{Core.Committed.Index} " +
+            $"at {Address}" + (IsPaused ? " paused" : "") + (IsStopping ? " stopping" : "");
     }
 
     public void Start()
@@ -104,7 +107,9 @@ internal sealed partial class SimServer
         Applier.SetPosition(state.SnapshotIndex, state.SnapshotTerm, state.SnapshotConfiguration);
         StartedAt = _cluster.Time.Now;
         HearsPast = false;
+        _cluster.Ledger.OnStart(this);
         Record.OnStart(this);
+        _cluster.Gossip.OnStart(this);
         _armed = null;
         Core.Start(Clock.Now);
         Pump();
@@ -115,6 +120,7 @@ internal sealed partial class SimServer
     {
         Life++;
         RejectsQuickly = rejectsQuickly;
+        IsStopping = false;
         _pausedUntil = default;
         _backlog.Clear();
         ForgetRequests();
@@ -146,6 +152,25 @@ internal sealed partial class SimServer
 
     /// <summary>Assigns a new address, keeping the server ID. Call while the server is down.</summary>
     public void Move() => Address = $"{Id}:{8300 + ++_moves}";
+
+    /// <summary>Assigns an address that may have been another server's. Call while the server is down.</summary>
+    public void MoveTo(string address) => Address = address;
+
+    /// <summary>Replaces the contents of the disk, keeping the server ID. Call while the server is down.</summary>
+    public void ReplaceDisk(DiskImage image)
+    {
+        Record.OnDiskLost(Disk.LastEntry.Index);
+        _cluster.Checks.OnDiskLost(this);
+        Disk.Load(image);
+    }
+
+    /// <summary>Prepares a planned stop: the server declines leadership, and transfers it if it is the leader.</summary>
+    public void BeginStop() => Step((core, now) =>
+    {
+        IsStopping = true;
+        core.DeclineLeadership();
+        if (!_restoring) core.TransferLeadership(now, null);
+    });
 
     /// <summary>Passes an input to the core and processes the resulting output.</summary>
     public void Step(Action<RaftCore, TimeSpan> input) => Receive(() =>
@@ -182,8 +207,12 @@ internal sealed partial class SimServer
     private void Pump()
     {
         Core.Flush(Clock.Now);
-        _cluster.Checks.OnOutput(this, _output);
-        _cluster.Ledger.OnStep(this);
+        if (_cluster.IsChecked)
+        {
+            _cluster.Checks.OnOutput(this, _output);
+            _cluster.Ledger.OnStep(this);
+        }
+
         foreach (RaftRole role in _output.Roles) OnRole(role);
         if (_output.WriteId != 0)
         {

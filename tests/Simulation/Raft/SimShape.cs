@@ -9,20 +9,39 @@ namespace Consul.Fast.Simulation.Tests.Raft;
 internal sealed record SimShape(int Voters, int Spares = 0, bool ChangesMembers = false, bool IsMixed = false, bool Restores = false)
 {
     /// <summary>The shapes that run by default.</summary>
-    public static readonly string[] All = ["1+0", "3+0", "5+0", "2+2m", "3+2m", "3+0x", "3+0r"];
+    public static readonly string[] All = ["1+0", "3+0", "5+0", "2+2m", "3+2m", "3+0x", "3+0r", "3+0as", "5+0a", "5+0ao", "3+0xds", "5+0d"];
 
     /// <summary>The shapes to run: those in the <c>RAFT_SHAPE</c> environment variable, or all by default.</summary>
     public static string[] Chosen => Environment.GetEnvironmentVariable("RAFT_SHAPE") is { Length: > 0 } some ? some.Split(',') : All;
 
+    /// <summary>Whether servers take over and exchange addresses, and learn each other's addresses late.</summary>
+    public bool ReusesAddresses { get; init; }
+
+    /// <summary>Whether every server accepts requests that are meant for another, as Consul and earlier releases do.</summary>
+    public bool HasOlderPeers { get; init; }
+
+    /// <summary>Whether disks are lost, or return to an earlier copy.</summary>
+    public bool LosesDisks { get; init; }
+
+    /// <summary>Whether servers decline leadership, as they do before a planned stop.</summary>
+    public bool HasStoppingServers { get; init; }
+
     public int Servers => Voters + Spares;
 
     /// <summary>Returns the shape's name for reports, in the format that <see cref="Parse"/> accepts.</summary>
-    public override string ToString() => $"{Voters}+{Spares}{(ChangesMembers ? "m" : "")}{(IsMixed ? "x" : "")}{(Restores ? "r" : "")}";
+    public override string ToString() => $"{Voters}+{Spares}{(ChangesMembers ? "m" : "")}{(IsMixed ? "x" : "")}{(Restores ? "r" : "")}"
+        + $"{(ReusesAddresses ? "a" : "")}{(HasOlderPeers ? "o" : "")}{(LosesDisks ? "d" : "")}{(HasStoppingServers ? "s" : "")}";
 
     /// <summary>Parses a shape such as <c>3+2m</c>: voters, spares, and one letter per enabled feature.</summary>
     public static SimShape Parse(string text)
     {
-        string[] counts = text.TrimEnd('m', 'x', 'r').Split('+');
-        return new SimShape(int.Parse(counts[0]), int.Parse(counts[1]), text.Contains('m'), text.Contains('x'), text.Contains('r'));
+        string[] counts = text.TrimEnd('m', 'x', 'r', 'a', 'o', 'd', 's').Split('+');
+        return new SimShape(int.Parse(counts[0]), int.Parse(counts[1]), text.Contains('m'), text.Contains('x'), text.Contains('r'))
+        {
+            ReusesAddresses = text.Contains('a'),
+            HasOlderPeers = text.Contains('o'),
+            LosesDisks = text.Contains('d'),
+            HasStoppingServers = text.Contains('s'),
+        };
     }
 }

@@ -6,12 +6,14 @@ namespace Consul.Fast.Simulation.Tests.Raft.Mutations;
 /// </summary>
 internal static class Defects
 {
+    private const string Addressee = "AddresseeRule.cs";
     private const string Core = "RaftCore.cs";
     private const string Election = "RaftCore.Election.cs";
     private const string Follower = "RaftCore.Follower.cs";
     private const string Leader = "RaftCore.Leader.cs";
     private const string PreVote = "RaftCore.PreVote.cs";
     private const string Replication = "RaftCore.Replication.cs";
+    private const string Replies = "RaftCore.Replies.cs";
     private const string Transfer = "RaftCore.Transfer.cs";
     private const string Verification = "RaftCore.Verification.cs";
     private const string Log = "RaftLog.cs";
@@ -106,5 +108,38 @@ internal static class Defects
         new("Leadership is handed to a server that lacks entries", Transfer,
             "|| target.MatchIndex < LastIndex) return;",
             ") return;"),
+        new("A vote is repeated whatever the candidate's log", Election,
+            "if (!IsUpToDate(request.LastLogIndex, request.LastLogTerm)) return false;",
+            "bool isRepeated = HardState.VoteTerm == request.Term && HardState.VotedFor == request.Candidate;\n" +
+            "if (!isRepeated && !IsUpToDate(request.LastLogIndex, request.LastLogTerm)) return false;",
+            "3+0xds"),
+        new("A server accepts requests that are meant for another", Addressee,
+            "addressee.Length == 0 || addressee == serverId || !hasBeenListed;",
+            "true;",
+            "3+0as,5+0a"),
+        new("A removed server accepts requests that are meant for another", Core,
+            "HasBeenListed |= ConfigurationRules",
+            "HasBeenListed = ConfigurationRules",
+            "5+0a"),
+        new("A server counts its own replies", Replies,
+            "if (address == _settings.ServerAddress)",
+            "if (address.Length == 0)",
+            "5+0ao"),
+        new("One address counts for two servers", Replies,
+            "if (_replyAddresses.GetValueOrDefault(peerId) != address) AssignAddress(now, peerId, address);",
+            "",
+            "5+0ao"),
+        new("A second server at a candidate's address gets the same vote", PreVote,
+            "bool voted = state.VoteTerm == request.Term && state.VotedFor.Length > 0;",
+            "bool voted = state.VoteTerm == request.Term && state.VotedFor.Length > 0 && state.VotedFor != request.Candidate;",
+            "3+0as"),
+        new("A stopping server accepts a leadership transfer", Transfer,
+            " && !_declinesLeadership",
+            "",
+            "3+0xds"),
+        new("A stopping server abstains although no other can win", Election,
+            "(_declinesLeadership && !_isNeededAsLeader)",
+            "_declinesLeadership",
+            "3+0xds"),
     ];
 }
