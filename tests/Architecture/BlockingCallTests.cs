@@ -102,6 +102,7 @@ public sealed class BlockingCallTests
         [("src/Daemon/Telemetry/Logging/", Files)] = "the thread that writes the log",
         [("src/Net/GoCompat/GoErrors.cs", Files)] = "the text of a fault of a file",
         [("src/Consensus/Node/PeersRecovery.cs", Files)] = "the start",
+        [("src/Gossip/Node/FormerPool.cs", Files)] = "the start",
         [("src/Gossip/Node/SnapshotFile.cs", Files)] = "the start, then a work queue",
         [("src/Net/DiskSync.cs", Files)] = "called only by code that writes files, which is listed here",
         [("src/Net/Text/TextFile.cs", Files)] = "its callers count as blocking, and are listed here",

@@ -166,7 +166,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         await _http.StartAsync(cancellation);
         _watches.Start(_certificates.Redirect(_config), watches);
         _hasStartedWatches = true;
-        _join.StartRetrying(_pools.Lan.Rejoining);
+        _join.StartRetrying(_pools.Rejoining);
         await _join.JoinAtStartAsync(cancellation);
         _local.Start();
         _coordinates?.Start();

@@ -19,14 +19,6 @@ internal sealed class ForeignServerFilter(ClusterIdentity own, Func<MemberList> 
     private readonly Dictionary<string, bool> _classified = new(StringComparer.Ordinal);
     private Rule _classifiedBy = Rule.None;
     private volatile View _view = new([], Rule.None, []);
-    private volatile string? _requiredCluster;
-
-    /// <summary>While this is set, the pool merges only with pools that have a live server of that cluster, or of its recovery.</summary>
-    public string? RequiredCluster
-    {
-        get => _requiredCluster;
-        set => _requiredCluster = value;
-    }
 
     /// <summary>The members without the foreign servers.</summary>
     public MemberList Members
@@ -45,12 +37,6 @@ internal sealed class ForeignServerFilter(ClusterIdentity own, Func<MemberList> 
     /// </remarks>
     public string? ValidateMerge(IReadOnlyList<Member> members)
     {
-        if (RequiredCluster is { } required
-            && !members.Any(member => member.Status == MemberStatus.Alive && ClusterId.HaveSameLineage(required, GetCluster(member))))
-        {
-            return $"no member is a live server of this agent's cluster '{required}'";
-        }
-
         string cluster = GetView(allMembers()).Rule.Cluster;
         if (cluster.Length == 0) return null;
         foreach (Member member in members)

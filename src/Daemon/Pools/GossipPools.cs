@@ -5,6 +5,7 @@ using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Telemetry;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Gossip.Node;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Net.Transport;
 using Microsoft.Extensions.Logging;
 
@@ -17,7 +18,11 @@ namespace Consul.Fast.Daemon.Pools;
 /// </summary>
 internal sealed class GossipPools : IAsyncDisposable
 {
+    /// <summary>Limits <see cref="LocalPool.PendingRejoin"/>, because each unreachable member takes ten seconds.</summary>
+    private static readonly TimeSpan s_rejoinWaitMax = TimeSpan.FromSeconds(2);
+
     private readonly AgentConfig _config;
+    private readonly TimeProvider _time;
     private readonly LocalPool _lan;
     private readonly LocalPool? _wan;
     private readonly ForeignServerFilter _border;
@@ -25,6 +30,8 @@ internal sealed class GossipPools : IAsyncDisposable
     private readonly PoolKeyring? _lanKeys;
     private readonly PoolKeyring? _wanKeys;
     private readonly UnconfirmedKey? _unconfirmedKey;
+    private readonly LastKnownServers _lastServers;
+    private readonly CancellationTokenSource _stop = new();
     private readonly ILogger _logger;
     private readonly ILogger _lanLogger;
     private readonly ILogger _wanLogger;
@@ -37,7 +44,7 @@ internal sealed class GossipPools : IAsyncDisposable
     /// <exception cref="ConfigException">The encryption key or a keyring file is unusable.</exception>
     public GossipPools(AgentConfig config, TimeProvider time, ILoggerFactory loggers)
     {
-        (_config, _levelCap) = (config, config.Server.Enabled ? config.Server.MaxStateLevel : null);
+        (_config, _time, _levelCap) = (config, time, config.Server.Enabled ? config.Server.MaxStateLevel : null);
         (_lanKeys, _wanKeys) = PoolKeyring.Load(config, time, loggers.CreateLogger("agent"));
         string role = config.Server.Enabled ? "server" : "client";
         _logger = loggers.CreateLogger($"agent.{role}");
@@ -54,8 +61,8 @@ internal sealed class GossipPools : IAsyncDisposable
         LanEvents.UserEventFired += Announcements.OnUserEvent;
         _unconfirmedKey = KeyringPaths.AreUsed(config) ? new UnconfirmedKey(config, _logger) : null;
         LanEvents.MemberChanged += change => ConfirmKey(change, _lan);
-        LastServers = new LastKnownServers(config, _lan, _border, _logger);
-        LanEvents.MemberChanged += LastServers.OnMemberEvent;
+        _lastServers = new LastKnownServers(config, _lan, _logger);
+        LanEvents.MemberChanged += _lastServers.OnMemberEvent;
         DeferredLeave = new DeferredLeave(config, time, _logger);
         if (!config.Server.Enabled || config.Addresses.SerfWanBind is null) return;
         _wan = new LocalPool(LocalMember.CreateWan(config, self), _wanKeys?.Keys, wanBorder);
@@ -77,12 +84,13 @@ internal sealed class GossipPools : IAsyncDisposable
     /// <summary>This server's cluster identity, which is announced in both pools as soon as it is known.</summary>
     public ClusterIdentity Cluster { get; }
 
-    public LastKnownServers LastServers { get; }
-
     public DeferredLeave DeferredLeave { get; }
 
-    /// <summary>Inspects the LAN pool of the previous run. Null before the start, and without a Serf snapshot.</summary>
-    public FormerPool? FormerLan { get; private set; }
+    /// <summary>Null before the start.</summary>
+    public JoinGate? Gate { get; private set; }
+
+    /// <summary>Completes when the attempt to rejoin the LAN members in the Serf snapshot has ended, with any result.</summary>
+    public Task Rejoining { get; private set; } = Task.CompletedTask;
 
     public PoolEvents LanEvents { get; }
 
@@ -109,7 +117,7 @@ internal sealed class GossipPools : IAsyncDisposable
         {
             Member self = LocalMember.CreateWan(_config, LocalMember.Create(_config, rpcPort));
             self = self with { Tags = WithOptional(WithCluster([.. self.Tags, .. portTags ?? []], cluster), optional) };
-            GossipNodeOptions wan = PoolOptions.Wan(_config, self) with { KeyringChanged = _wanKeys?.Changed };
+            GossipNodeOptions wan = PoolOptions.Wan(_config, self) with { Network = Network, KeyringChanged = _wanKeys?.Changed };
             wanPort = await StartAsync(_wan, wan, _wanLogger, "WAN Serf");
             WanEvents.Start(_wan.Events);
         }
@@ -117,8 +125,13 @@ internal sealed class GossipPools : IAsyncDisposable
         Member local = LocalMember.Create(_config, rpcPort, wanPort);
         local = local with { Tags = WithTag([.. local.Tags, .. portTags ?? []], ServerTags.RestoreTag, restoreChecksum) };
         local = local with { Tags = WithOptional(WithCluster(local.Tags, cluster), optional) };
-        GossipNodeOptions lan = PoolOptions.Lan(_config, local, _border) with { KeyringChanged = _lanKeys?.Changed };
-        await StartAsync(_lan, lan, _lanLogger, _config.Server.Enabled ? "LAN Serf" : "lan serf");
+        GossipNodeOptions lan = PoolOptions.Lan(_config, local, _border) with { Network = Network, KeyringChanged = _lanKeys?.Changed };
+        var former = new FormerPool(lan with { Keyring = _lanKeys?.Keys }, _lanLogger);
+        await StartAsync(_lan, lan, _lanLogger, _config.Server.Enabled ? "LAN Serf" : "lan serf", former);
+        Gate = new JoinGate(_lan, former, _lastServers, DeferredLeave, _time, _lanLogger);
+        LanEvents.MemberChanged += Gate.OnMemberEvent;
+        Rejoining = BackgroundTask.SuperviseAsync("rejoin", Gate.RejoinAsync, _time, _logger, _stop.Token);
+        _lan.PendingRejoin = Task.WhenAny(Rejoining, Task.Delay(s_rejoinWaitMax, _time, _stop.Token));
         Cluster.Changed += () => AnnounceTags(_lan);
         if (_wan is not null) Cluster.Changed += () => AnnounceTags(_wan);
         LanEvents.Start(_lan.Events);
@@ -235,6 +248,7 @@ internal sealed class GossipPools : IAsyncDisposable
     /// <summary>Gracefully leaves the pools, WAN first. Errors are logged and do not stop the remaining steps.</summary>
     public async Task LeaveAsync()
     {
+        await _stop.CancelAsync();
         if (_wan is not null) await LeaveAsync(_wan, "WAN");
         await LeaveAsync(_lan, "LAN");
     }
@@ -264,6 +278,8 @@ internal sealed class GossipPools : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        await _stop.CancelAsync();
+        await Rejoining;
         if (_flooder is not null) await _flooder.DisposeAsync();
         await _lan.DisposeAsync();
         await LanEvents.Reading;
@@ -276,7 +292,7 @@ internal sealed class GossipPools : IAsyncDisposable
         }
 
         await Cluster.Known.Flushed;
-        await LastServers.Flushed;
+        await _lastServers.Flushed;
         await DeferredLeave.Flushed;
         if (_unconfirmedKey is not null) await _unconfirmedKey.Flushed;
     }
@@ -286,13 +302,13 @@ internal sealed class GossipPools : IAsyncDisposable
         if (change.Kind == MemberEventKind.Join && change.Member.Name != pool.Local.Name) _unconfirmedKey?.Confirm();
     }
 
-    private async Task<int> StartAsync(LocalPool pool, GossipNodeOptions options, ILogger logger, string what)
+    /// <param name="former">The previous run's pool, if a leave may have been deferred.</param>
+    private async Task<int> StartAsync(LocalPool pool, GossipNodeOptions options, ILogger logger, string what, FormerPool? former = null)
     {
         try
         {
             if (options.SnapshotPath is { } path) Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-            options = options with { Network = Network };
-            if (pool == _lan) await CompleteDeferredLeaveAsync(options);
+            if (former is not null) await CompleteDeferredLeaveAsync(former, options);
             return (await pool.StartAsync(options, logger)).Port;
         }
         catch (IOException ex)
@@ -302,12 +318,11 @@ internal sealed class GossipPools : IAsyncDisposable
         }
     }
 
-    private async Task CompleteDeferredLeaveAsync(GossipNodeOptions options)
+    private async Task CompleteDeferredLeaveAsync(FormerPool former, GossipNodeOptions options)
     {
         try
         {
-            FormerLan = File.Exists(options.SnapshotPath) ? new(options with { Keyring = _lanKeys?.Keys }, _lanLogger) : null;
-            await DeferredLeave.CompleteAsync(FormerLan, LocalMember.Create(_config), LastServers, Discovery);
+            await DeferredLeave.CompleteAsync(former, LocalMember.Create(_config), _lastServers, Discovery);
         }
         catch (Exception ex) when (ex is IOException or ArgumentException or UnauthorizedAccessException)
         {

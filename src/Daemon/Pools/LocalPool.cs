@@ -30,11 +30,14 @@ internal sealed class LocalPool(Member self, Keyring? keyring, ForeignServerFilt
 
     public Keyring? Keyring => keyring;
 
-    /// <inheritdoc cref="GossipNode.Rejoining"/>
-    public Task Rejoining => Node.Rejoining;
-
     /// <inheritdoc cref="GossipNode.FormerMembers"/>
     public IReadOnlyList<KeyValuePair<string, IPEndPoint>> FormerMembers => _node?.FormerMembers ?? [];
+
+    /// <summary>
+    /// The rejoin that <see cref="RefreshAsync"/> waits for. A single server elects itself immediately, and would otherwise deregister the
+    /// clients that it is about to find. Set before Raft starts.
+    /// </summary>
+    public Task PendingRejoin { get; set; } = Task.CompletedTask;
 
     private GossipNode Node => _node ?? throw new InvalidOperationException("The gossip pool has not been started.");
 
@@ -59,13 +62,17 @@ internal sealed class LocalPool(Member self, Keyring? keyring, ForeignServerFilt
 
     public Task<bool> PingAsync(Member member) => Node.PingAsync(member);
 
-    public Task RefreshAsync() => Task.WhenAll(Members.Servers
-        .Where(server => server.Name != Local.Name && server.Status is MemberStatus.Alive or MemberStatus.Failed)
-        .Select(async server =>
-        {
-            // A join would wait ten seconds for a dead server.
-            if (await PingAsync(server)) await JoinAsync([new JoinAddress(new IPEndPoint(server.Address, server.Port))], ignoreOld: false);
-        }));
+    public async Task RefreshAsync()
+    {
+        await PendingRejoin;
+        await Task.WhenAll(Members.Servers
+            .Where(server => server.Name != Local.Name && server.Status is MemberStatus.Alive or MemberStatus.Failed)
+            .Select(async server =>
+            {
+                // A join would wait ten seconds for a dead server.
+                if (await PingAsync(server)) await JoinAsync([new JoinAddress(RememberedCluster.GetAddress(server))], ignoreOld: false);
+            }));
+    }
 
     public Task<bool> LeaveAsync() => Node.LeaveAsync();
 

@@ -26,6 +26,8 @@ internal static class PoolOptions
         VerifyIncoming = config.Gossip.EncryptVerifyIncoming,
         VerifyOutgoing = config.Gossip.EncryptVerifyOutgoing,
         SnapshotPath = LanSnapshotPath(config),
+        // JoinGate inspects each member first.
+        RejoinsAtStart = false,
         RejoinAfterLeave = config.Join.RejoinAfterLeave,
     };
 

@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using System.Net;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Net.Timers;
@@ -7,37 +8,40 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Consul.Fast.Gossip.Node;
 
 /// <summary>A pool's members, as the member at <paramref name="Source"/> reported them.</summary>
-public sealed record PoolListing(IPEndPoint Source, IReadOnlyList<Member> Members);
+/// <param name="Error">Why there are no members; null if the source has responded.</param>
+public sealed record PoolListing(IPEndPoint Source, IReadOnlyList<Member> Members, string? Error = null);
 
 /// <summary>
 /// The pool in the Serf snapshot of a node that stopped without leaving. It can be inspected and left before the node starts again. The
 /// methods throw the exceptions of <see cref="GossipNode.StartAsync"/>.
 /// </summary>
-/// <param name="options">The options with which the node is about to start, including a snapshot path.</param>
+/// <param name="options">The options with which the node is about to start.</param>
 public sealed class FormerPool(GossipNodeOptions options, ILogger logger)
 {
-    private const int SourcesMax = 3;
     private static readonly TimeSpan s_pullTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>Returns the other members' addresses in the snapshot, by name; none if the node has left.</summary>
     public async Task<IReadOnlyDictionary<string, IPEndPoint>> ReadMembersAsync()
     {
-        await using Snapshot snapshot = OpenSnapshot();
+        if (!File.Exists(options.SnapshotPath)) return ReadOnlyDictionary<string, IPEndPoint>.Empty;
+        await using Snapshot snapshot = OpenSnapshot(rejoinAfterLeave: false);
         return snapshot.Previous.Where(node => node.Key != options.Name).ToDictionary(StringComparer.Ordinal);
     }
 
-    /// <summary>Fetches a pool's members from a few random sources, without revealing this node. Also works after its start.</summary>
-    /// <returns>The first accepted listing; null if there is none before the timeout or the cancellation.</returns>
-    public async Task<PoolListing?> ListAsync(IEnumerable<IPEndPoint> sources, Predicate<PoolListing> accept, CancellationToken stop)
+    /// <summary>Fetches the members of the pool at an address, without revealing this node. Also works after its start.</summary>
+    /// <param name="cancellation">Ends the request, which then counts as failed.</param>
+    public async Task<PoolListing> PullAsync(IPEndPoint source, CancellationToken cancellation)
     {
-        using var timeout = new TimeoutSource(s_pullTimeout, options.Network.Time, stop);
-        PoolListing?[] listings = await Task.WhenAll(sources.Shuffle().Take(SourcesMax).Select(async source =>
-        {
-            if (await PullAsync(source, timeout.Token) is not { } listing || !accept(listing)) return null;
-            await timeout.CancelAsync();
-            return listing;
-        }));
-        return Array.Find(listings, static listing => listing is not null);
+        var observer = new MergeObserver();
+        // On its usual port, the node would respond to the pool's members with its new identity.
+        await using GossipNode node = await GossipNode.StartAsync(
+            options with { Bind = new IPEndPoint(options.Bind.Address, 0), Admission = observer, SnapshotPath = null },
+            NullLogger.Instance);
+        Task<JoinReport> pull = node.JoinAsync([new JoinAddress(source, PullsFirst: true)]);
+        await ((Task)pull).WaitAsync(cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (observer.Members is { } members) return new PoolListing(source, members);
+        IReadOnlyList<JoinFailure> failures = pull.IsCompletedSuccessfully ? (await pull).Failures : [];
+        return new PoolListing(source, [], failures is [{ } failure, ..] ? failure.Reason : "no reply");
     }
 
     /// <summary>Joins the pool as the member that this node was, and leaves it. Returns whether the leave was broadcast.</summary>
@@ -53,31 +57,21 @@ public sealed class FormerPool(GossipNodeOptions options, ILogger logger)
     }
 
     /// <summary>Records a leave in the snapshot, so that the node does not rejoin the pool.</summary>
-    public async Task RecordLeaveAsync()
+    /// <param name="forgetsMembers">Whether that also holds with <see cref="GossipNodeOptions.RejoinAfterLeave"/>.</param>
+    public async Task RecordLeaveAsync(bool forgetsMembers)
     {
-        await using Snapshot snapshot = OpenSnapshot();
+        await using Snapshot snapshot = OpenSnapshot(options.RejoinAfterLeave);
+        foreach ((string name, _) in forgetsMembers ? snapshot.Previous : []) snapshot.NotAlive(name);
         await snapshot.LeaveAsync();
     }
 
-    private Snapshot OpenSnapshot() => Snapshot.Open(options.SnapshotPath!, rejoinAfterLeave: false, logger, options.Network.Time);
+    private Snapshot OpenSnapshot(bool rejoinAfterLeave) =>
+        Snapshot.Open(options.SnapshotPath!, rejoinAfterLeave, logger, options.Network.Time);
 
     private async Task<bool> MayBeRunningAsync(IPEndPoint address)
     {
         using var timeout = new TimeoutSource(s_pullTimeout, options.Network.Time, CancellationToken.None);
-        return await PullAsync(address, timeout.Token) is not null || timeout.Token.IsCancellationRequested;
-    }
-
-    /// <summary>Returns null after a failure or a cancellation.</summary>
-    private async Task<PoolListing?> PullAsync(IPEndPoint source, CancellationToken cancellation)
-    {
-        var observer = new MergeObserver();
-        // On its usual port, the node would respond to the pool's members with its new identity.
-        await using GossipNode node = await GossipNode.StartAsync(
-            options with { Bind = new IPEndPoint(options.Bind.Address, 0), Admission = observer, SnapshotPath = null },
-            NullLogger.Instance);
-        Task pull = node.JoinAsync([new JoinAddress(source, PullsFirst: true)]);
-        await pull.WaitAsync(cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return observer.Members is { } members ? new PoolListing(source, members) : null;
+        return await PullAsync(address, timeout.Token) is { Error: null } || timeout.Token.IsCancellationRequested;
     }
 
     /// <summary>Records the members of a pool and rejects the merge, which ends a join before it sends the local state.</summary>

@@ -86,7 +86,7 @@ public sealed class GossipNode : IGossipPool, IAsyncDisposable
                 FormerMembers = [.. (snapshot?.Previous ?? []).Where(member => member.Key != options.Name)],
             };
             await loop.StartAsync();
-            node.Rejoining = node.RejoinAsync();
+            if (options.RejoinsAtStart) node.Rejoining = node.RejoinAsync();
             return node;
         }
         catch

@@ -54,6 +54,9 @@ public sealed record GossipNodeOptions
     /// <summary>File that persists the member list across restarts; null for none.</summary>
     public string? SnapshotPath { get; init; }
 
+    /// <summary>Whether the node rejoins the members in the snapshot. If not, its owner does, with <c>FormerMembers</c>.</summary>
+    public bool RejoinsAtStart { get; init; } = true;
+
     /// <summary>Whether to rejoin the members in the snapshot even after a graceful leave.</summary>
     public bool RejoinAfterLeave { get; init; }
 

@@ -45,14 +45,8 @@ internal sealed class ClusterJoin(
     /// </summary>
     public Task FirstLanAttempt => _firstLanAttempt.Task;
 
-    /// <summary>Null if only the configured addresses are joined.</summary>
-    private LastKnownServers? LastServers { get; init; }
-
-    /// <summary>Null if the configured LAN addresses may lead to any cluster.</summary>
-    private DeferredLeave? DeferredLeave { get; init; }
-
-    /// <summary>Null if the members of the previous run are tried only once.</summary>
-    private FormerMemberJoin? FormerMembers { get; init; }
+    /// <summary>Returns the LAN pool's gate, once that pool has started. Without one, only the configured addresses are joined.</summary>
+    private Func<JoinGate?> GetGate { get; init; } = static () => null;
 
     /// <summary>Returns whether the agent has LAN addresses to try at startup. Call before the LAN pool starts.</summary>
     public static bool JoinsAtStart(AgentConfig config) =>
@@ -74,9 +68,7 @@ internal sealed class ClusterJoin(
         var join = new ClusterJoin(
             config, Joiner("LAN", pools.Lan, loggers.CreateLogger($"{parent}.lan")), wan, goal, discovery, systemd, time, logger, exhausted)
         {
-            LastServers = pools.LastServers,
-            DeferredLeave = pools.DeferredLeave,
-            FormerMembers = config.Join.RetryLan.Count == 0 ? new FormerMemberJoin(pools, time, logger) : null,
+            GetGate = () => pools.Gate,
         };
         pools.LanEvents.MemberChanged += change =>
         {
@@ -91,19 +83,23 @@ internal sealed class ClusterJoin(
     /// <summary>
     /// Starts the retry joins in the background. If there is nothing to join, reports readiness immediately. Call only once.
     /// </summary>
-    /// <param name="rejoining">See <see cref="LocalPool.Rejoining"/>.</param>
+    /// <param name="rejoining">See <see cref="GossipPools.Rejoining"/>.</param>
     public void StartRetrying(Task rejoining)
     {
-        JoinConfig join = config.Join;
+        (JoinConfig join, JoinGate? gate) = (config.Join, GetGate());
         var retryLan = new RetryJoin(new("LAN", join.RetryLan, join.RetryIntervalLan, join.RetryMaxLan), discovery, time, logger)
         {
             Fallback = JoinLastServersAsync,
+            CountsAttempts = () => gate?.IsStarting ?? true,
         };
         var retryWan = new RetryJoin(new("WAN", join.RetryWan, join.RetryIntervalWan, join.RetryMaxWan), discovery, time, logger);
-        Task ofLan = FormerMembers is { } former
-            ? SuperviseAsync(stop => former.RunAsync(lan.RejoinAsync, goal.CheckFormerMembers, join.RetryIntervalLan, stop))
-            : RetryAsync(retryLan, Guard(JoinLanAsync), Guard(lan.RejoinAsync), goal.CheckLan);
-        JoinAttempt? rejoinWan = wan is null ? null : wan.RejoinAsync;
+        AddressJoin? list = gate?.ForList(confirms: true);
+        Task ofLan = join.RetryLan.Count == 0 && gate is not null
+            ? SuperviseAsync(stop => JoinFormerMembersAsync(gate, stop))
+            : RetryAsync(
+                retryLan, (texts, stop) => JoinLanAsync(texts, list, stop), (texts, stop) => lan.RejoinAsync(texts, list, stop),
+                () => goal.CheckLan() ?? (gate is { HasUnconfirmedList: true } ? "the changed join list is not confirmed" : null));
+        JoinAttempt? rejoinWan = wan is null ? null : (texts, stop) => wan.RejoinAsync(texts, through: null, stop);
         Task ofWan = config.Server.Enabled ? RetryAsync(retryWan, JoinWanAsync, rejoinWan, goal.CheckWan) : Task.CompletedTask;
         // A failed start join ends the agent, so only its success may report readiness.
         Task ready = join.StartLan.Count > 0
@@ -119,8 +115,8 @@ internal sealed class ClusterJoin(
         if (config.Join.StartLan.Count > 0)
         {
             logger.JoiningAtStart();
-            JoinAttempt join = Guard(JoinLanAsync, confirms: config.Join.RetryLan.Count == 0);
-            logger.JoinedAtStart(await OrThrow(join(config.Join.StartLan, cancellation)).ConfigureAwait(false));
+            AddressJoin? list = GetGate()?.ForList(confirms: config.Join.RetryLan.Count == 0);
+            logger.JoinedAtStart(await OrThrow(JoinLanAsync(config.Join.StartLan, list, cancellation)).ConfigureAwait(false));
         }
 
         _startJoined.TrySetResult();
@@ -138,7 +134,7 @@ internal sealed class ClusterJoin(
     /// <summary>Joins a pool through one agent. Returns the error, or null on success.</summary>
     public async Task<string?> JoinAsync(string address, bool inWan, CancellationToken cancellation)
     {
-        Task<JoinOutcome> join = inWan ? JoinWanAsync([address], cancellation) : JoinLanAsync([address], cancellation);
+        Task<JoinOutcome> join = inWan ? JoinWanAsync([address], cancellation) : JoinLanAsync([address], through: null, cancellation);
         JoinOutcome outcome = await join.ConfigureAwait(false);
         return outcome.Error;
     }
@@ -157,18 +153,31 @@ internal sealed class ClusterJoin(
         _stop.Dispose();
     }
 
-    private JoinAttempt Guard(JoinAttempt join, bool confirms = true) => DeferredLeave?.Guard(join, confirms) ?? join;
-
-    /// <summary>Reports no joined server while the join list is unconfirmed, because a success would end the checks of that list.</summary>
-    private async Task<int> JoinLastServersAsync(CancellationToken cancellation)
+    /// <summary>
+    /// Keeps trying the members of the previous run, because the attempt at the start fails if the hosts start before their network.
+    /// Returns when the agent has found its cluster, or the pool knows all former members and retries them itself.
+    /// </summary>
+    private async Task JoinFormerMembersAsync(JoinGate gate, CancellationToken cancellation)
     {
-        int joined = LastServers is null ? 0 : await LastServers.JoinAsync(lan.RejoinAsync, cancellation).ConfigureAwait(false);
-        return DeferredLeave is { HasUnconfirmedList: true } ? 0 : joined;
+        TimeSpan interval = config.Join.RetryIntervalLan;
+        for (bool isFirst = true; ; isFirst = false)
+        {
+            await Task.Delay(RetryJoin.GetCheckDelay(interval), time, cancellation).ConfigureAwait(false);
+            if (goal.CheckFormerMembers() is not { } reason || gate.SelectMissingMembers() is not [_, ..] missing) return;
+            if (isFirst) logger.JoiningAgain(lan.Name, reason);
+            AddressJoin join = gate.ForRemembered(JoinSource.Snapshot);
+            JoinOutcome outcome = await lan.RejoinAsync(missing, join, cancellation).ConfigureAwait(false);
+            if (outcome.Error is not null) logger.JoinWillBeRetried(lan.Name, interval, outcome.Error);
+        }
     }
 
-    private async Task<JoinOutcome> JoinLanAsync(IReadOnlyList<string> addresses, CancellationToken cancellation)
+    private async Task<int> JoinLastServersAsync(CancellationToken cancellation) =>
+        GetGate() is { } gate && gate.SelectLastServers() is [_, ..] servers
+            ? (await lan.RejoinAsync(servers, gate.ForRemembered(JoinSource.LastServers), cancellation).ConfigureAwait(false)).Joined : 0;
+
+    private async Task<JoinOutcome> JoinLanAsync(IReadOnlyList<string> addresses, AddressJoin? through, CancellationToken cancellation)
     {
-        JoinOutcome outcome = await lan.JoinAsync(addresses, cancellation).ConfigureAwait(false);
+        JoinOutcome outcome = await lan.JoinAsync(addresses, through, cancellation).ConfigureAwait(false);
         if (outcome.Error is null) await NotifyReadyAsync().ConfigureAwait(false);
         return outcome;
     }

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Security.Cryptography;
 using System.Text;
 using Consul.Fast.Daemon.Config;
@@ -13,37 +14,35 @@ namespace Consul.Fast.Daemon.Pools;
 /// <summary>
 /// A client agent that stops for a restart does not leave its cluster. If it returns with another identity, or with a join list that leads
 /// to another cluster, it leaves before it starts. Otherwise the old cluster would retain its services, and the agent could merge that
-/// cluster with its new one. If the agent stays with a changed join list, <see cref="Guard"/> prevents that merge. Thread safe.
+/// cluster with its new one. If the agent stays with a changed join list, <see cref="JoinGate"/> prevents that merge. Thread safe.
 /// </summary>
 /// <remarks>
 /// While a leave is deferred, the file's lines are the node ID and the <see cref="ComputeFingerprint">fingerprint</see>. Until a changed
-/// join list is confirmed, its state replaces the fingerprint, so that every start checks the list again. Release 0.2.0 wrote no file, so
-/// without one, the settings are compared with <see cref="LastKnownServers"/> and with the member that the pool knows.
+/// join list is confirmed, its state replaces the fingerprint, so that every start checks the list again. After a crash, only
+/// <see cref="LastKnownServers"/> shows a changed list. Release 0.2.0 wrote no file, so without one, the identity is also compared with the
+/// member that the pool knows.
 /// </remarks>
 internal sealed class DeferredLeave(AgentConfig config, TimeProvider time, ILogger logger)
 {
     private const string None = "none";
     private const string Unconfirmed = "unconfirmed";
 
-    /// <summary>Delays the start, and gossip declares a stopped agent failed after about five seconds.</summary>
-    private static readonly TimeSpan s_startProbeTimeout = TimeSpan.FromSeconds(2);
-
-    private static readonly TimeSpan s_joinProbeTimeout = TimeSpan.FromSeconds(15);
-
     private readonly Lock _gate = new();
     private readonly LineFile _file = new(
         PoolOptions.FilePath(config, "deferred-leave"),
         (file, ex) => PoolLog.DeferredLeaveNotSaved(logger, file, GoErrors.Reason(ex, file)));
 
-    /// <summary>The cluster in which the agent has stayed, until a join through its changed list has reached that cluster.</summary>
-    private volatile FormerCluster? _retained;
+    private volatile bool _hasUnconfirmedList;
     private bool _isRecorded;
 
     /// <inheritdoc cref="LineFile.Flushed"/>
     public Task Flushed => _file.Flushed;
 
     /// <summary>Whether the join list has changed, and no join has shown yet that it leads to the agent's own cluster.</summary>
-    public bool HasUnconfirmedList => _retained is not null;
+    public bool HasUnconfirmedList => _hasUnconfirmedList;
+
+    /// <summary>Whether the agent has found its cluster before the start, and has stayed in it despite a changed join list.</summary>
+    public bool HasStayed { get; private set; }
 
     private bool IsLeavingClient => !config.Server.Enabled && config.Node.LeaveOnTerminate;
 
@@ -63,53 +62,62 @@ internal sealed class DeferredLeave(AgentConfig config, TimeProvider time, ILogg
         lock (_gate)
         {
             _isRecorded = IsLeavingClient;
-            if (_isRecorded && _retained is null) _file.Save([config.Node.Id, ComputeFingerprint(config)]);
+            if (_isRecorded && !_hasUnconfirmedList) _file.Save([config.Node.Id, ComputeFingerprint(config)]);
         }
     }
 
     /// <summary>Leaves the previous run's pool if the changed settings require it. Call before the LAN pool starts.</summary>
-    /// <param name="pool">Null if there is no Serf snapshot.</param>
     /// <param name="self">The member that the agent is about to be.</param>
     /// <param name="discovery">Null to skip cloud auto-join entries.</param>
-    public async Task CompleteAsync(FormerPool? pool, Member self, LastKnownServers lastServers, IServerDiscovery? discovery)
+    public async Task CompleteAsync(FormerPool pool, Member self, LastKnownServers lastServers, IServerDiscovery? discovery)
     {
         string[] lines = _file.Read();
-        if (lines is [None] || (lines is [] && !IsLeavingClient)) return;
-        bool mayHaveChanged = lines is not [_, string fingerprint] || fingerprint != ComputeFingerprint(config);
-        if (mayHaveChanged && pool is not null && await pool.ReadMembersAsync() is { Count: > 0 } members)
+        bool isRecorded = lines.Length == 2;
+        if (!isRecorded && !IsLeavingClient) return;
+        bool mayHaveNewList = isRecorded ? lines[1] != ComputeFingerprint(config) : lastServers.HasNewJoinList;
+        if (lines is [None] && !mayHaveNewList) return;
+        if ((mayHaveNewList || !isRecorded) && await pool.ReadMembersAsync() is { Count: > 0 } members)
         {
-            var cluster = new FormerCluster(pool, members, lastServers.Cluster, new JoinAddresses(() => self.Port), discovery, time);
-            bool mayHaveNewList = lines.Length == 2 || lastServers.HasNewJoinList;
-            bool hasLeft = await LeaveIfChangedAsync(pool, cluster, self, lines, mayHaveNewList);
-            if (!hasLeft && mayHaveNewList && config.Join.RetryLan.Count + config.Join.StartLan.Count > 0) _retained = cluster;
+            var cluster = new RememberedCluster(lastServers.Cluster, members, []);
+            var probe = new ClusterProbe(pool, cluster, time);
+            string[] list = mayHaveNewList ? ListProbedEntries() : [];
+            (PoolListing? target, IPEndPoint[] listed) = await probe.FollowListAsync(list, new JoinAddresses(() => self.Port), discovery);
+            PoolListing? own = target is not null && target.Members.Any(cluster.IsOwnServer)
+                ? target : await probe.FindOwnPoolAsync(lastServers.Addresses, CancellationToken.None);
+            // A list that does not respond is judged by what an earlier run has found there, or by the servers that it names.
+            PoolKind kind = target is not null ? cluster.Classify(target.Members)
+                : isRecorded && lines[1] == LeadsElsewhere ? PoolKind.Other
+                : own is not null && ListServers(own, lastServers).Intersect(listed).Any() ? PoolKind.SameHosts : PoolKind.NoServer;
+            var situation = new JoinSituation(
+                JoinSource.List, IsStarting: true, HasChangedList: list.Length > 0, own is not null && cluster.IsFromOwnServer(own));
+            bool moves = JoinRule.Decide(kind, situation) == JoinDecision.Move;
+            bool isSameMember = await LeaveIfChangedAsync(pool, own, self, isRecorded ? lines[0] : null, moves);
+            _hasUnconfirmedList = isSameMember && situation.HasChangedList;
+            HasStayed = _hasUnconfirmedList && !moves;
         }
 
-        _file.Save(_retained is null ? [None] : [config.Node.Id, Unconfirmed]);
+        _file.Save(_hasUnconfirmedList ? [config.Node.Id, Unconfirmed] : [None]);
     }
 
-    /// <summary>Restricts the joins through an unconfirmed join list to the cluster in which the agent has stayed.</summary>
-    /// <param name="confirms">Whether a successful join confirms the list, which lifts the restriction.</param>
-    public JoinAttempt Guard(JoinAttempt join, bool confirms) => async (addresses, cancellation) =>
+    /// <summary>Records that the join list has led to the agent's cluster. Does not wait for the disk.</summary>
+    public void ConfirmList()
     {
-        if (_retained is not { } cluster) return await join(addresses, cancellation);
-        // Cloud auto-join has been expanded, and is not allowed in start_join.
-        IEnumerable<string> plain = addresses.Where(static address => !Secrets.HasJoinSettings(address));
-        if (await cluster.ProbeAsync(plain, s_joinProbeTimeout, cancellation) is not { } listing)
+        lock (_gate)
         {
-            string list = string.Join(", ", addresses.Select(Secrets.RedactJoinAddress));
-            return JoinOutcome.Failed($"the changed join list leads to no live server: {list}");
+            if (!_hasUnconfirmedList) return;
+            _hasUnconfirmedList = false;
+            _file.Save(_isRecorded ? [config.Node.Id, ComputeFingerprint(config)] : [None]);
         }
+    }
 
-        if (cluster.IsOther(listing))
+    /// <summary>Records that an unconfirmed join list leads only to another cluster, to which the next start moves.</summary>
+    public void RecordOtherCluster()
+    {
+        lock (_gate)
         {
-            _file.Save([config.Node.Id, LeadsElsewhere]);
-            return JoinOutcome.Failed($"{listing.Source} belongs to another cluster; restart this agent to move it there");
+            if (_hasUnconfirmedList) _file.Save([config.Node.Id, LeadsElsewhere]);
         }
-
-        JoinOutcome outcome = await join([listing.Source.ToString()], cancellation);
-        if (outcome.Error is null && confirms) Confirm();
-        return outcome;
-    };
+    }
 
     /// <summary>Hashes the settings that determine which member of which cluster an agent is.</summary>
     /// <remarks>Releases must agree on the result, or every client would count as changed during the upgrade.</remarks>
@@ -119,6 +127,11 @@ internal sealed class DeferredLeave(AgentConfig config, TimeProvider time, ILogg
         return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', settings))));
     }
 
+    /// <summary>A listing omits servers that failed long ago, and Consul's servers are not persisted.</summary>
+    private static IEnumerable<IPEndPoint> ListServers(PoolListing own, LastKnownServers lastServers) =>
+        own.Members.Where(static member => member.IsServer && member.Status != MemberStatus.Left).Select(RememberedCluster.GetAddress)
+            .Concat(lastServers.Addresses);
+
     /// <summary>Finds the member that the agent was. A listing omits members that failed long ago, so the default is itself.</summary>
     private static Member FindFormer(IReadOnlyList<Member> members, string id, Member self) => members
         .Where(member => member.Status != MemberStatus.Left && (member.Name == self.Name || member.Tag("id") == id))
@@ -127,35 +140,25 @@ internal sealed class DeferredLeave(AgentConfig config, TimeProvider time, ILogg
     private static bool HaveSameIdentity(Member former, Member self) =>
         former.Name == self.Name && former.Address.Equals(self.Address) && former.Port == self.Port && former.Tag("dc") == self.Tag("dc");
 
-    /// <returns>Whether the agent has left.</returns>
-    private async Task<bool> LeaveIfChangedAsync(FormerPool pool, FormerCluster cluster, Member self, string[] lines, bool mayHaveNewList)
+    /// <summary>Leaves if the agent moves or is another member now. The pool's other members would otherwise pull the agent back.</summary>
+    /// <param name="own">The previous run's pool; null if it is unreachable.</param>
+    /// <param name="recordedId">Null if the previous run has recorded no node ID.</param>
+    /// <returns>Whether the agent is the same member as before.</returns>
+    private async Task<bool> LeaveIfChangedAsync(FormerPool pool, PoolListing? own, Member self, string? recordedId, bool moves)
     {
-        string id = lines is [string recorded, _] ? recorded : config.Node.Id;
-        PoolListing? target = mayHaveNewList
-            ? await cluster.ProbeAsync(ListProbedEntries(), s_startProbeTimeout, CancellationToken.None) : null;
-        bool moves = target is null ? lines is [_, string state] && state == LeadsElsewhere : cluster.IsOther(target);
-        PoolListing? listing = target is null || moves ? await cluster.ListAsync() : target;
-        Member former = FindFormer(listing?.Members ?? [], id, self);
+        string id = recordedId ?? config.Node.Id;
+        Member former = FindFormer(own?.Members ?? [], id, self);
         // Only a client records a node ID, so a server that finds one has changed its role.
-        bool isOtherMember = !HaveSameIdentity(former, self) || id != config.Node.Id || (lines.Length == 2 && config.Server.Enabled)
-            || listing?.Members.Any(member => member.Tag("dc") == config.Node.Datacenter) == false;
-        // An unreachable cluster is not notified, so it ends no session. The agent only drops the members in its snapshot.
-        if (!moves && !isOtherMember && (listing is not null || !mayHaveNewList)) return false;
+        bool isSameMember = HaveSameIdentity(former, self) && id == config.Node.Id && !config.Server.Enabled
+            && own?.Members.Any(member => member.Tag("dc") == config.Node.Datacenter) != false;
+        if (isSameMember && !moves) return true;
         PoolLog.LeavingAfterChange(logger);
-        if (listing is null || !await pool.AnnounceLeaveAsync(former, listing.Source)) PoolLog.LeaveNotAnnounced(logger);
-        await pool.RecordLeaveAsync();
-        return true;
+        // An unreachable cluster is not notified, so it ends no session. The agent only drops the members in its snapshot.
+        if (own is null || !await pool.AnnounceLeaveAsync(former, own.Source)) PoolLog.LeaveNotAnnounced(logger);
+        await pool.RecordLeaveAsync(forgetsMembers: moves && isSameMember);
+        return isSameMember;
     }
 
-    private IEnumerable<string> ListProbedEntries() =>
-        config.Join.RetryLan.Union(config.Join.StartLan.Where(static address => !Secrets.HasJoinSettings(address)));
-
-    private void Confirm()
-    {
-        lock (_gate)
-        {
-            _retained = null;
-            _file.Save(_isRecorded ? [config.Node.Id, ComputeFingerprint(config)] : [None]);
-        }
-    }
+    private string[] ListProbedEntries() =>
+        [.. config.Join.RetryLan.Union(config.Join.StartLan.Where(static address => !Secrets.HasJoinSettings(address)))];
 }

@@ -12,24 +12,22 @@ namespace Consul.Fast.Daemon.Pools;
 
 /// <summary>
 /// Persists the servers of this agent's cluster, which it joins if those in <c>retry_join</c> have all been replaced. The Serf snapshot
-/// cannot serve for that, because a graceful leave empties it. <see cref="FormerMemberJoin"/> tries them first. Thread safe.
+/// cannot serve for that, because a graceful leave empties it. Thread safe.
 /// </summary>
 /// <remarks>
-/// The file's lines are a hash of <c>retry_join</c>, the cluster ID, and the servers' gossip addresses. It is ignored after a change of
-/// <c>retry_join</c>, which may have moved the agent to another cluster.
+/// The file's lines are a hash of <c>retry_join</c>, the cluster ID, and the servers' gossip addresses.
 /// </remarks>
 internal sealed class LastKnownServers
 {
     private readonly IMembership _lan;
-    private readonly ForeignServerFilter _border;
     private readonly LineFile _file;
     private readonly string _joinHash;
     private readonly bool _hasJoinList;
     private volatile string[] _lines;
 
-    public LastKnownServers(AgentConfig config, IMembership lan, ForeignServerFilter border, ILogger logger)
+    public LastKnownServers(AgentConfig config, IMembership lan, ILogger logger)
     {
-        (_lan, _border, _hasJoinList) = (lan, border, config.Join.RetryLan.Count > 0);
+        (_lan, _hasJoinList) = (lan, config.Join.RetryLan.Count > 0);
         _joinHash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', config.Join.RetryLan))));
         _file = new LineFile(
             PoolOptions.FilePath(config, "last-servers"),
@@ -47,9 +45,11 @@ internal sealed class LastKnownServers
     public string Cluster => _lines is [_, string cluster, ..] ? cluster : "";
 
     /// <summary>The gossip addresses of the persisted servers.</summary>
-    public IReadOnlyList<string> Addresses => _lines is [_, _, .. string[] addresses] ? addresses : [];
+    public IEnumerable<IPEndPoint> Addresses =>
+        _lines.Skip(2).Select(static line => IPEndPoint.TryParse(line, out IPEndPoint? address) ? address : null).OfType<IPEndPoint>();
 
-    private IEnumerable<Member> OtherServers => _lan.Members.Servers.Where(server => server.Name != _lan.Local.Name);
+    /// <summary>The servers in the pool, without this agent.</summary>
+    public IEnumerable<Member> OtherServers => _lan.Members.Servers.Where(server => server.Name != _lan.Local.Name);
 
     /// <summary>Handles a LAN member event. Does not block.</summary>
     public void OnMemberEvent(MemberEvent change)
@@ -68,21 +68,9 @@ internal sealed class LastKnownServers
         if (!lines.SequenceEqual(_lines)) _file.Save(_lines = lines);
     }
 
-    /// <summary>Joins the persisted servers unless a server is alive, and only if they still belong to the same cluster.</summary>
-    /// <param name="rejoin">See <see cref="PoolJoiner.RejoinAsync"/>.</param>
-    /// <returns>The number of servers that were joined.</returns>
-    public async Task<int> JoinAsync(JoinAttempt rejoin, CancellationToken cancellation)
-    {
-        if (_lines is not [_, string cluster, .. string[] addresses] || HasNewJoinList) return 0;
-        if (OtherServers.Any(static server => server.Status == MemberStatus.Alive)) return 0;
-        _border.RequiredCluster = cluster;
-        try
-        {
-            return (await rejoin(addresses, cancellation).ConfigureAwait(false)).Joined;
-        }
-        finally
-        {
-            _border.RequiredCluster = null;
-        }
-    }
+    /// <summary>
+    /// Returns the persisted servers' addresses. Returns none while a server is alive, or after a change of <c>retry_join</c>, which may be
+    /// meant to move the agent to another cluster.
+    /// </summary>
+    public string[] SelectFallback() => HasNewJoinList || OtherServers.Any(RememberedCluster.IsLiveServer) ? [] : [.. _lines.Skip(2)];
 }

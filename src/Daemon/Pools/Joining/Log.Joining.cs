@@ -1,3 +1,4 @@
+using System.Net;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Pools;
@@ -42,6 +43,15 @@ internal static partial class LogJoining
 
     [LoggerMessage(5859, LogLevel.Information, "Cluster found, no further joins needed: cluster={Cluster}")]
     public static partial void JoinedAgain(this ILogger logger, string cluster);
+
+    [LoggerMessage(5855, LogLevel.Information, "serf: Attempting re-join to previously known node: {Name} {Address}")]
+    public static partial void Rejoining(this ILogger logger, string? name, IPEndPoint address);
+
+    [LoggerMessage(5856, LogLevel.Warning, "serf: Failed to re-join any previously known node")]
+    public static partial void RejoinFailed(this ILogger logger);
+
+    [LoggerMessage(5857, LogLevel.Warning, "skipping a join address: address={Address} reason=\"{Reason}\"")]
+    public static partial void AddressSkipped(this ILogger logger, IPEndPoint address, string reason);
 
     [LoggerMessage(5870, LogLevel.Error, "Retry join failed: error={Error}")]
     public static partial void RetryJoinFailed(this ILogger logger, string error);

@@ -12,6 +12,9 @@ internal readonly record struct JoinOutcome(int Joined, string? Error)
     public static JoinOutcome Failed(string error) => new(0, error);
 }
 
+/// <summary>Joins a pool through resolved addresses. The failures are in the order of the addresses.</summary>
+internal delegate Task<JoinReport> AddressJoin(IReadOnlyList<JoinAddress> addresses, CancellationToken cancellation);
+
 /// <summary>Joins a gossip pool through user-supplied addresses, and logs the same messages as Consul. Thread safe.</summary>
 /// <param name="name">The pool name used in logs: <c>LAN</c> or <c>WAN</c>.</param>
 /// <param name="memberLogger">Logs the results for individual addresses.</param>
@@ -27,10 +30,14 @@ internal sealed class PoolJoiner(string name, IGossipPool pool, JoinAddresses ad
     public IReadOnlyList<string> LastFailures => _lastFailures;
 
     /// <summary>Tries all addresses. The join succeeds if at least one responds.</summary>
-    public async Task<JoinOutcome> JoinAsync(IReadOnlyList<string> texts, CancellationToken cancellation)
+    public Task<JoinOutcome> JoinAsync(IReadOnlyList<string> texts, CancellationToken cancellation) =>
+        JoinAsync(texts, through: null, cancellation);
+
+    /// <param name="through">Null to join the addresses without inspecting them.</param>
+    public async Task<JoinOutcome> JoinAsync(IReadOnlyList<string> texts, AddressJoin? through, CancellationToken cancellation)
     {
         logger.Joining(name, [.. texts.Select(Secrets.RedactJoinAddress)]);
-        JoinOutcome outcome = await TryAsync(texts, pullsFirst: false, cancellation).ConfigureAwait(false);
+        JoinOutcome outcome = await TryAsync(texts, pullsFirst: false, through, cancellation).ConfigureAwait(false);
         if (outcome.Error is null) logger.Joined(name, outcome.Joined);
         else logger.JoinFailed(name, outcome.Joined, outcome.Error);
         return outcome;
@@ -40,17 +47,19 @@ internal sealed class PoolJoiner(string name, IGossipPool pool, JoinAddresses ad
     /// Joins as an agent that may already belong to a cluster, and so must stay unknown to any other cluster at these addresses. Does not
     /// log the attempt and its outcome.
     /// </summary>
-    public Task<JoinOutcome> RejoinAsync(IReadOnlyList<string> texts, CancellationToken cancellation) =>
-        TryAsync(texts, pullsFirst: true, cancellation);
+    /// <param name="through">Null to join the addresses without inspecting them.</param>
+    public Task<JoinOutcome> RejoinAsync(IReadOnlyList<string> texts, AddressJoin? through, CancellationToken cancellation) =>
+        TryAsync(texts, pullsFirst: true, through, cancellation);
 
-    private async Task<JoinOutcome> TryAsync(IReadOnlyList<string> texts, bool pullsFirst, CancellationToken cancellation)
+    private async Task<JoinOutcome> TryAsync(
+        IReadOnlyList<string> texts, bool pullsFirst, AddressJoin? through, CancellationToken cancellation)
     {
         ResolvedJoin[] resolved = await addresses.ResolveAsync(texts, cancellation).ConfigureAwait(false);
         JoinReport report;
         try
         {
             JoinAddress[] all = [.. resolved.SelectMany(static one => one.Addresses).Select(each => each with { PullsFirst = pullsFirst })];
-            report = await pool.JoinAsync(all).WaitAsync(cancellation).ConfigureAwait(false);
+            report = await (through?.Invoke(all, cancellation) ?? pool.JoinAsync(all).WaitAsync(cancellation)).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {

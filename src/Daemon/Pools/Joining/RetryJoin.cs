@@ -27,6 +27,9 @@ internal sealed class RetryJoin(RetryJoinOptions options, IServerDiscovery disco
     /// <summary>Runs after the addresses of each attempt, and returns the number of further members that it has joined.</summary>
     public Func<CancellationToken, Task<int>> Fallback { get; init; } = static _ => Task.FromResult(0);
 
+    /// <summary>Returns whether a failed attempt counts toward the limit.</summary>
+    public Func<bool> CountsAttempts { get; init; } = static () => true;
+
     /// <summary>Completes when <see cref="RunAsync"/> has tried every address once, with any result.</summary>
     public Task FirstAttempt => options.Addresses.Count == 0 ? Task.CompletedTask : _firstAttempt.Task;
 
@@ -41,7 +44,8 @@ internal sealed class RetryJoin(RetryJoinOptions options, IServerDiscovery disco
     {
         if (options.Addresses.Count == 0) return null;
         logger.JoiningCluster(options.Name);
-        for (int attempt = 1; ; attempt++)
+        int failures = 0;
+        while (true)
         {
             JoinOutcome outcome = await AttemptAsync(join, cancellation).ConfigureAwait(false);
             _firstAttempt.TrySetResult();
@@ -51,7 +55,8 @@ internal sealed class RetryJoin(RetryJoinOptions options, IServerDiscovery disco
                 return null;
             }
 
-            if (options.MaxAttempts > 0 && attempt > options.MaxAttempts) return $"agent: max join {options.Name} retry exhausted, exiting";
+            if (options.MaxAttempts > 0 && CountsAttempts() && ++failures > options.MaxAttempts)
+                return $"agent: max join {options.Name} retry exhausted, exiting";
             logger.JoinWillBeRetried(options.Name, options.Interval, outcome.Error);
             TimeSpan wait = options.Interval > TimeSpan.Zero ? options.Interval : TimeSpan.Zero;
             await Task.Delay(wait, time, cancellation).ConfigureAwait(false);
