@@ -63,7 +63,7 @@ public sealed class RecoveryTests
         }
     });
 
-    private static async Task KillAndRecoverAsync(VirtualCluster cluster, ClusterAgent survivor, ClusterAgent[] lost)
+    internal static async Task KillAndRecoverAsync(VirtualCluster cluster, ClusterAgent survivor, ClusterAgent[] lost)
     {
         foreach (ClusterAgent server in lost) await server.KillAsync();
         foreach (ClusterAgent server in lost) await cluster.UntilMemberAsync(survivor, server, GossipStatus.Failed);
