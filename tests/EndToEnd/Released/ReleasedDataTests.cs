@@ -5,6 +5,7 @@ using Consul.Fast.Tests.Harness;
 namespace Consul.Fast.EndToEnd.Tests.Released;
 
 /// <summary>Data written by a released version loads completely.</summary>
+[StartsFirst]
 public sealed class ReleasedDataTests
 {
     private static readonly string[] s_withAcls =
