@@ -24,7 +24,8 @@ internal interface IRaftInbox
     ulong Term => 0;
 
     /// <summary>Applies the <see cref="AddresseeRule"/>. Returns null to accept a request for this ID, otherwise the error.</summary>
-    string? CheckAddressee(string addressee) => null;
+    /// <param name="isFromLeader">Whether the request is one that only a leader sends.</param>
+    string? CheckAddressee(string addressee, bool isFromLeader) => null;
 
     /// <summary>Delivers any request except InstallSnapshot. The reply is passed to <paramref name="reply"/> exactly once.</summary>
     void OnRequest(RaftRequest request, IRaftReply reply);

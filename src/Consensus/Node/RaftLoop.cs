@@ -39,6 +39,9 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
     /// <summary>A copy of <see cref="RaftCore.HasBeenListed"/> for the transport's threads.</summary>
     private volatile bool _hasBeenListed;
 
+    /// <summary>See <see cref="AddresseeRule.Accepts"/>. Used only by the transport's threads.</summary>
+    private volatile string _predecessor = "";
+
     /// <param name="clock">Monotonic time since the node's epoch.</param>
     public RaftLoop(RaftLoopParts parts, RaftCore core, RaftOutput output, Func<TimeSpan> clock, string address)
     {
@@ -60,9 +63,15 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
 
     ulong IRaftInbox.Term => _parts.StatusPublisher.Status.Term;
 
-    string? IRaftInbox.CheckAddressee(string addressee) =>
-        AddresseeRule.Accepts(_core.ServerId, _hasBeenListed, addressee) ? null
-            : $"this address now belongs to server {_core.ServerId}, not to {addressee}";
+    string? IRaftInbox.CheckAddressee(string addressee, bool isFromLeader)
+    {
+        (string own, bool hasBeenListed) = (_core.ServerId, _hasBeenListed);
+        if (!AddresseeRule.Accepts(own, hasBeenListed, _predecessor, addressee))
+            return $"this address now belongs to server {own}, not to {addressee}";
+        if (addressee == own && isFromLeader) _predecessor = "";
+        else if (addressee != own && addressee.Length > 0 && !hasBeenListed) _predecessor = addressee;
+        return null;
+    }
 
     void IRaftInbox.OnRequest(RaftRequest request, IRaftReply reply) => PostInline(new RequestItem(request, reply));
 

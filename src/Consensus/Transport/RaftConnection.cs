@@ -137,7 +137,7 @@ internal sealed class RaftConnection
     {
         if (_peers.FenceReason is { } fenced) return fenced;
         if (RaftWire.CheckLevel(_peerLevel, _peers.RequiredLevel) is { } outdated) return outdated;
-        if (_inbox.CheckAddressee(_addressee) is { } misaddressed) return misaddressed;
+        if (_inbox.CheckAddressee(_addressee, isFromLeader: request is AppendRequest) is { } misaddressed) return misaddressed;
         if (RaftWire.GetSender(request) is not { } sender) return null;
         if (!_isPeerAccepted && _peers.CheckUnidentifiedPeer(sender) is { } foreign)
         {
@@ -159,7 +159,7 @@ internal sealed class RaftConnection
         _peerLevel = Math.Max(_peerLevel, greeting.Level);
         _hasGreeted |= greeting.Level > 0 || !string.IsNullOrEmpty(named);
         if (!string.IsNullOrEmpty(greeting.Addressee)) _addressee = greeting.Addressee;
-        string reply = _inbox.CheckAddressee(_addressee) ?? RaftWire.AcceptGreeting(_peers.Level, greeting.Level);
+        string reply = _inbox.CheckAddressee(_addressee, isFromLeader: false) ?? RaftWire.AcceptGreeting(_peers.Level, greeting.Level);
         if (string.IsNullOrEmpty(named) || own.Length == 0) return reply;
         _isPeerAccepted = named == own;
         if (_isPeerAccepted) return reply;

@@ -79,15 +79,25 @@ public sealed class HealingTests
             await cluster.UntilHealedAsync();
         });
 
-    /// <summary>Each first replies for the other, and stops doing so when the log that it receives lists its own ID.</summary>
-    [Fact]
-    public Task Wiped_servers_with_their_old_IDs_return_at_exchanged_addresses() => VirtualCluster.RunAsync(seed: 0, async cluster =>
+    /// <summary>
+    /// Each replies for the other, although the first entry lists its own ID. If they stopped there, they would be a quorum with a part of
+    /// the log. The log needs several requests, and the slow disks keep those apart.
+    /// </summary>
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    public Task Wiped_servers_with_their_old_IDs_return_at_exchanged_addresses(int seed) => VirtualCluster.RunAsync(seed, async cluster =>
     {
         ClusterAgent[] servers = await cluster.StartVotersAsync(3);
+        for (int n = 0; n < 200; n++) await cluster.PutAsync(servers[0], "last", $"{n}");
         await servers[1..].KillAllAsync();
-        await cluster.StartAtAsync(Wipe(servers[1], keepsId: true), servers[2].Address);
-        await cluster.StartAtAsync(Wipe(servers[2], keepsId: true), servers[1].Address);
+        ClusterAgent[] wiped = await Task.WhenAll(
+            cluster.StartAtAsync(Wipe(servers[1], keepsId: true), servers[2].Address),
+            cluster.StartAtAsync(Wipe(servers[2], keepsId: true), servers[1].Address));
+        foreach (ClusterAgent server in wiped) server.DiskDelay = TimeSpan.FromMilliseconds(20);
         await cluster.UntilHealedAsync();
+        await cluster.UntilAppliedAsync("last", "199");
     });
 
     [Fact]

@@ -37,13 +37,22 @@ public sealed class AddresseeTests : IDisposable
     }
 
     [Fact]
-    public async Task Empty_server_replies_for_its_predecessor_until_it_is_listed_itself()
+    public async Task Empty_server_replies_for_its_predecessor_until_it_is_listed_and_a_leader_uses_its_own_ID()
     {
         await using LiveServer server = await StartAsync(isListed: false);
         using RawPeer peer = await RawPeer.DialAsync(server.Port.Port);
         Assert.Equal(Accepted, await GreetAsync(peer, "b"));
         await AppendConfigurationAsync(server, peer, 1, CoreFixture.Cluster("b", "c"));
         await AppendConfigurationAsync(server, peer, 2, CoreFixture.Cluster("a", "c"));
+
+        using RawPeer other = await RawPeer.DialAsync(server.Port.Port);
+        Assert.Equal("this address now belongs to server a, not to c", await GreetAsync(other, "c"));
+        Assert.Equal(Accepted, await GreetAsync(other, "b"));
+        Assert.Equal(Accepted, await GreetAsync(other, "a"));
+        Assert.Equal("", await CallAsync(other, static output => RequestEncoder.Write(output, new PreVoteRequest(4, Sender, 2, 3))));
+        Assert.Equal("", await CallAsync(peer, static output => RequestEncoder.Write(output, s_heartbeat)));
+
+        Assert.Equal("", await CallAsync(other, static output => RequestEncoder.Write(output, s_heartbeat)));
         Assert.Equal(Rejected, await CallAsync(peer, static output => RequestEncoder.Write(output, s_heartbeat)));
     }
 

@@ -146,7 +146,8 @@ internal sealed class SimNetwork(SimCluster cluster, SeededRandom random, Seeded
     private bool Accepts(SimServer target, SimCall call)
     {
         bool isNamed = !cluster.Shape.HasOlderPeers && !call.Sender.IsForeign && !target.IsForeign;
-        return AddresseeRule.Accepts(target.Id, target.Core.HasBeenListed, isNamed ? call.PeerId : "");
+        // No shape moves a server that was never listed, so none has a predecessor.
+        return AddresseeRule.Accepts(target.Id, target.Core.HasBeenListed, predecessor: "", isNamed ? call.PeerId : "");
     }
 
     private void Deliver(SimServer target, SimCall call, RaftRequest request) => target.Step((core, now) =>

@@ -114,7 +114,7 @@ internal static class Defects
             "if (!isRepeated && !IsUpToDate(request.LastLogIndex, request.LastLogTerm)) return false;",
             "3+0xds"),
         new("A server accepts requests that are meant for another", Addressee,
-            "addressee.Length == 0 || addressee == serverId || !hasBeenListed;",
+            "addressee.Length == 0 || addressee == serverId || !hasBeenListed || addressee == predecessor;",
             "true;",
             "3+0as,5+0a"),
         new("A removed server accepts requests that are meant for another", Core,
