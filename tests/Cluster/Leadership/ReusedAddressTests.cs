@@ -87,6 +87,25 @@ public sealed class ReusedAddressTests
         });
 
     [Fact]
+    public Task Survivor_does_not_count_as_the_former_owner_of_its_address_whom_gossip_still_lists() =>
+        VirtualCluster.RunAsync(seed: 0, async cluster =>
+        {
+            ClusterAgent[] servers = await cluster.StartVotersAsync(3);
+            ClusterAgent client = cluster.Add("client", $"-retry-join={servers[0].Address}");
+            await client.StartAsync();
+            await cluster.UntilMemberAsync(client, servers[1], GossipStatus.Alive);
+            await servers.KillAllAsync();
+            ClusterAgent survivor = await cluster.StartAtAsync(servers[0], servers[1].Address, $"-retry-join={client.Address}");
+            await cluster.UntilMemberAsync(survivor, servers[1], GossipStatus.Alive);
+            string recover = $"/v1/operator/raft/recover?give-up={servers[1].ReadNodeId()}&give-up={servers[2].ReadNodeId()}";
+            Assert.Contains("wait until it is marked as failed", (await survivor.Api.Put(recover)).Expect(500).Text);
+
+            foreach (ClusterAgent lost in servers[1..]) await cluster.UntilMemberAsync(survivor, lost, GossipStatus.Failed);
+            (await survivor.Api.Put(recover)).Expect(200);
+            await cluster.UntilHealedAsync();
+        });
+
+    [Fact]
     public Task Removed_server_neither_votes_for_a_lost_voter_nor_prevents_a_recovery() => VirtualCluster.RunAsync(seed: 0, async cluster =>
     {
         ClusterAgent[] servers = await cluster.StartVotersAsync(3);

@@ -77,9 +77,13 @@ internal sealed class ServerSurvey(
         return response.Error ?? response.Value.Error;
     }
 
-    /// <summary>Returns the live server that has taken a missing server's address. Its reply must not count for both.</summary>
-    private static ServerCondition? FindNewOwner(ServerCondition known, IEnumerable<ServerCondition> servers) => known.Status == "alive"
-        ? null : servers.FirstOrDefault(other => other.Status == "alive" && other.Address == known.Address);
+    /// <summary>
+    /// Returns the live server that has taken another server's address. Its reply must not count for both. This server owns its address
+    /// even while gossip still lists the former owner as alive.
+    /// </summary>
+    private ServerCondition? FindNewOwner(ServerCondition known, IEnumerable<ServerCondition> servers) =>
+        servers.FirstOrDefault(other => other.Id != known.Id && other.Address == known.Address
+            && (other.Id == config.Node.Id || (other.Status == "alive" && known.Status != "alive")));
 
     private bool IsAbandoned(ServerReport report) => report.GivenUp || cluster.Known.IsSuperseded(report.Cluster);
 
