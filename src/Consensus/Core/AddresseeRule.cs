@@ -12,7 +12,7 @@ internal static class AddresseeRule
     /// <param name="hasBeenListed">The receiver's <see cref="RaftCore.HasBeenListed"/>.</param>
     /// <param name="predecessor">
     /// The ID for which the server replied before it was listed; empty once a leader has addressed it by its own ID. A wiped server that
-    /// kept its ID is listed by the first entry that it receives, and must get the rest of the log: two such servers with a part of it could
+    /// kept its ID is listed by the first entry that it receives, and needs the rest of the log: two such servers with a part of it could
     /// otherwise elect one of themselves.
     /// </param>
     /// <param name="addressee">The ID that the caller named; empty for Consul and earlier releases, which name none.</param>
