@@ -1,4 +1,5 @@
 using System.Net.Security;
+using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 
 namespace Consul.Fast.Net.Tls;
@@ -6,13 +7,17 @@ namespace Consul.Fast.Net.Tls;
 /// <summary>Ends the sending side of a TLS stream. Use this instead of <see cref="SslStream.ShutdownAsync"/>.</summary>
 public static class TlsShutdown
 {
+    /// <summary>A read may be pending, but no write.</summary>
     /// <exception cref="IOException">The notification cannot be sent.</exception>
     public static async Task SendCloseNotifyAsync(this SslStream stream)
     {
         ArgumentNullException.ThrowIfNull(stream);
         try
         {
-            await stream.ShutdownAsync();
+            // SslStream decrypts under this lock, but shuts down without it. Two threads in one OpenSSL connection corrupt the heap.
+            Task sending;
+            lock (GetTlsLock(stream)) sending = stream.ShutdownAsync();
+            await sending;
         }
         catch (CryptographicException ex)
         {
@@ -20,4 +25,8 @@ public static class TlsShutdown
             throw new IOException(ex.Message, ex);
         }
     }
+
+    /// <summary>A private member of the runtime; decision 16 gives the reason.</summary>
+    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get__handshakeLock")]
+    private static extern object GetTlsLock(SslStream stream);
 }
