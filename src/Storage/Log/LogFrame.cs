@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Consul.Fast.Net.Buffers;
 using FASTER.core;
 
 namespace Consul.Fast.Storage.Log;

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.Text;
 using Consul.Fast.Consensus;
+using Consul.Fast.Net.Buffers;
 using K4os.Compression.LZ4;
 
 namespace Consul.Fast.Storage.Log;

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Consul.Fast.Net.Buffers;
 using Consul.Fast.Storage.Files;
 using Consul.Fast.Storage.Log;
 

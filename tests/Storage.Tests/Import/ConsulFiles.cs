@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using Consul.Fast.Consensus;
+using Consul.Fast.Net.Buffers;
 using Consul.Fast.Net.MsgPack;
 using Consul.Fast.Storage.Log;
 

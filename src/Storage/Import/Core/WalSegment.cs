@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using Consul.Fast.Consensus;
+using Consul.Fast.Net.Buffers;
 using Consul.Fast.Storage.Log;
 using static System.Buffers.Binary.BinaryPrimitives;
 

@@ -1,10 +1,10 @@
 using System.Buffers.Binary;
 using System.Numerics;
 
-namespace Consul.Fast.Storage.Log;
+namespace Consul.Fast.Net.Buffers;
 
 /// <summary>CRC-32C (Castagnoli), using one instruction per eight bytes where the CPU supports it.</summary>
-internal static class Crc32C
+public static class Crc32C
 {
     /// <summary>
     /// Computes the checksum of <paramref name="data"/>, optionally continuing from the checksum <paramref name="previous"/>.
