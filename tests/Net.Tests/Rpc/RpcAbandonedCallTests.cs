@@ -50,11 +50,11 @@ public sealed class RpcAbandonedCallTests
         _gate.SetResult();
         await using var server = new ServerUnderTest(new RpcServerSettings { HeldReplyBytesMax = 8 * ReplyBytes }, Counted());
         (MemoryEnd peer, Task served) = await CallAllAsync(server);
-        await Until.True(() => _encoded >= 2 && server.Server.InFlight + _encoded == Calls, "the others wait for room");
+        await Until.True(() => _encoded >= Calls && server.Server.InFlight == 0, "the others wait for their turn");
         await EndAsync(peer, served);
         await ExpectNothingLeftAsync(server);
-        // Calls that passed the budget check together may still have been encoding when the session ended. The others never encode.
-        Assert.InRange(_encoded, 2, Calls / 2);
+        // A waiting reply is only measured. The one whose turn it is also writes its first parts.
+        Assert.InRange(_encoded, Calls, Calls + 8);
     }
 
     [Fact]

@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using Consul.Fast.Daemon.Rpc.Messages;
-using Consul.Fast.Net.MsgPack;
 using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.ObjectPool;
@@ -37,24 +36,20 @@ internal sealed class KeyReadMethod(string name, Func<KeyRequest, ValueTask<RpcR
         }
 
         ValueTask<RpcResult<KvRow?>> running = handle(request);
-        if (!running.IsCompletedSuccessfully || !call.HasReplyCapacity) return SendReplyLaterAsync(call, request, running);
+        if (!running.IsCompletedSuccessfully) return SendReplyLaterAsync(call, request, running);
         SendReply(call, request, running.Result);
         return default;
     }
 
     [AsyncMethodBuilder(typeof(PooledTaskBuilder))]
-    private async ValueTask SendReplyLaterAsync(RpcCall call, KeyRequest request, ValueTask<RpcResult<KvRow?>> running)
-    {
-        RpcResult<KvRow?> result = await running;
-        if (!call.HasReplyCapacity) await call.WhenReplyCapacityAsync();
-        SendReply(call, request, result);
-    }
+    private async ValueTask SendReplyLaterAsync(RpcCall call, KeyRequest request, ValueTask<RpcResult<KvRow?>> running) =>
+        SendReply(call, request, await running);
 
     private void SendReply(RpcCall call, KeyRequest request, in RpcResult<KvRow?> result)
     {
         if (call.IsAbandoned) call.Abandon();
         else if (result.Error is { } error) call.Fail(error);
-        else KvsMethods.Get.WriteReply(new MsgPackWriter(call.Succeed()), result);
+        else call.Succeed(KvsMethods.Get.WriteReply, result);
         // The key points into a buffer that returns to the connection when the RPC ends.
         request.Key = default;
         request.Cancellation = default;

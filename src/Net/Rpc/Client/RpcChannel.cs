@@ -110,8 +110,8 @@ internal sealed class RpcChannel
 
                 if (_over || _stream.IsBroken) return;
                 _reader.Release();
-                long held = _output.UnflushedBytes;
-                FlushResult flushed = await FlushAsync(held).ConfigureAwait(false);
+                if (_call.TakeSplitReply() is { } split && !await WritePartsAsync(split).ConfigureAwait(false)) return;
+                FlushResult flushed = await FlushAsync().ConfigureAwait(false);
                 if (flushed.IsCompleted || _call.ClosesStream) return;
             }
         }
@@ -135,9 +135,33 @@ internal sealed class RpcChannel
     /// <summary>Aborts the channel, even during an RPC. Thread safe.</summary>
     public void Abort() => _stream.Reset();
 
-    /// <summary>Flushes the reply. It counts against the reply budget only if the flush has to wait for the peer.</summary>
-    private ValueTask<FlushResult> FlushAsync(long bytes)
+    /// <summary>Writes a reply as fast as the peer reads it, and leaves its last part unflushed. False if the stream ends.</summary>
+    private async Task<bool> WritePartsAsync(SplitReply reply)
     {
+        var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        try
+        {
+            await _replies.WaitForTurnAsync(ended.Task).ConfigureAwait(false);
+            while (true)
+            {
+                // The encoding must not delay the other streams of the connection's read loop.
+                await (_hop ??= new ThreadPoolHop());
+                if (_stream.IsBroken) return false;
+                reply.WritePart(_output, _replies.GetPartBytes(reply.Length));
+                if (reply.IsWritten) return true;
+                if ((await FlushAsync().ConfigureAwait(false)).IsCompleted) return false;
+            }
+        }
+        finally
+        {
+            ended.SetResult();
+        }
+    }
+
+    /// <summary>Flushes the reply. It counts against the reply budget only if the flush has to wait for the peer.</summary>
+    private ValueTask<FlushResult> FlushAsync()
+    {
+        long bytes = _output.UnflushedBytes;
         ValueTask<FlushResult> flush = _output.FlushAsync();
         return flush.IsCompleted ? flush : HoldAsync(flush, bytes);
     }

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Net;
+using Consul.Fast.Net.MsgPack;
 
 namespace Consul.Fast.Net.Rpc;
 
@@ -15,6 +16,7 @@ public sealed class RpcCall
     private readonly PipeWriter _output;
     private readonly ReplyShare _replies;
     private ReadOnlyMemory<byte> _encodedName;
+    private SplitReply? _split;
     private bool _hasSucceeded;
     private volatile bool _isReplyDue;
 
@@ -66,7 +68,7 @@ public sealed class RpcCall
     public CancellationToken CallerLeft => _stream.InputEnded;
 
     /// <summary>The size of the reply, which is not flushed yet; zero unless the RPC has succeeded.</summary>
-    public long ReplyBytes => _hasSucceeded ? _output.UnflushedBytes : 0;
+    public long ReplyBytes => _hasSucceeded ? _output.UnflushedBytes + (_split?.Length ?? 0) : 0;
 
     /// <summary>Whether the method has taken <see cref="Abandoned"/>, as a blocking query does.</summary>
     public bool IsBlocking { get; private set; }
@@ -84,19 +86,10 @@ public sealed class RpcCall
     internal bool ClosesStream { get; private set; }
 
     /// <summary>
-    /// False while this connection, or all connections together, have too many unread reply bytes. A method must then await
-    /// <see cref="WhenReplyCapacityAsync"/> before replying.
-    /// </summary>
-    public bool HasReplyCapacity => _replies.HasCapacity;
-
-    /// <summary>
     /// True if the caller has disconnected. Check this before encoding a reply, and call <see cref="Abandon"/> instead, to avoid wasted
     /// work when a connection with many blocking queries closes.
     /// </summary>
     public bool IsAbandoned => _stream.IsBroken;
-
-    /// <summary>Completes once the reply budget has room.</summary>
-    public Task WhenReplyCapacityAsync() => _replies.WhenCapacityAsync(Cancellation);
 
     /// <summary>Writes a success header. The method must write exactly one msgpack value to the returned writer.</summary>
     public IBufferWriter<byte> Succeed(WriteNotices notices = default)
@@ -106,6 +99,15 @@ public sealed class RpcCall
         if (notices == default) RpcHeaders.WriteSuccess(_output, Seq, _encodedName.Span);
         else RpcHeaders.WriteSuccess(_output, Seq, _encodedName.Span, notices);
         return _output;
+    }
+
+    /// <summary>Replies with a value, which must be immutable: while memory is short, it is encoded later and more than once.</summary>
+    public void Succeed<T>(RpcEncoder<T> encode, T value, WriteNotices notices = default)
+    {
+        ArgumentNullException.ThrowIfNull(encode);
+        IBufferWriter<byte> output = Succeed(notices);
+        if (!_replies.HasCapacity && SplitReply.Create(encode, value) is { Length: > ReplyShare.PartMin } split) _split = split;
+        else encode(new MsgPackWriter(output), value);
     }
 
     /// <summary>Replies with an error. The stream stays open for the next RPC.</summary>
@@ -148,6 +150,13 @@ public sealed class RpcCall
         _encodedName = encodedName;
         Body = body;
         HasReply = IsBlocking = _hasSucceeded = false;
+    }
+
+    /// <summary>Returns the body that remains to be written after the header, if any.</summary>
+    internal SplitReply? TakeSplitReply()
+    {
+        (SplitReply? split, _split) = (_split, null);
+        return split;
     }
 
     private void BeginReply()

@@ -64,18 +64,14 @@ public sealed class RpcMethod<TRequest, TReply> : RpcMethod
         CancellationToken cancellation =
             Blocks?.Invoke(request) == true ? call.Abandoned : WatchesCaller ? call.CallerLeft : call.Cancellation;
         ValueTask<RpcResult<TReply>> running = _handle(request, cancellation);
-        if (!running.IsCompletedSuccessfully || !call.HasReplyCapacity) return SendReplyLaterAsync(call, request, running);
+        if (!running.IsCompletedSuccessfully) return SendReplyLaterAsync(call, request, running);
         SendReply(call, request, running.Result);
         return default;
     }
 
     [AsyncMethodBuilder(typeof(PooledTaskBuilder))]
-    private async ValueTask SendReplyLaterAsync(RpcCall call, TRequest request, ValueTask<RpcResult<TReply>> running)
-    {
-        RpcResult<TReply> result = await running.ConfigureAwait(false);
-        if (!call.HasReplyCapacity) await call.WhenReplyCapacityAsync().ConfigureAwait(false);
-        SendReply(call, request, result);
-    }
+    private async ValueTask SendReplyLaterAsync(RpcCall call, TRequest request, ValueTask<RpcResult<TReply>> running) =>
+        SendReply(call, request, await running.ConfigureAwait(false));
 
     private bool TryDecode(RpcCall call, out TRequest request)
     {
@@ -95,7 +91,7 @@ public sealed class RpcMethod<TRequest, TReply> : RpcMethod
     private void SendReply(RpcCall call, TRequest request, RpcResult<TReply> result)
     {
         if (call.IsAbandoned) call.Abandon();
-        else if (result.Error is null) _encode(new MsgPackWriter(call.Succeed(result.Meta.Notices)), result);
+        else if (result.Error is null) call.Succeed(_encode, result, result.Meta.Notices);
         else call.Fail(result.Error);
         if (Admission is { } admission && call.ReplyBytes is > 0 and long bytes) admission.OnReplied(request, bytes);
     }

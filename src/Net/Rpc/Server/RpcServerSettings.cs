@@ -24,8 +24,8 @@ public sealed record RpcServerSettings
     public long MaxRequestBytes { get; init; } = 64L * 1024 * 1024;
 
     /// <summary>
-    /// Maximum bytes of encoded replies that peers have not yet read; beyond this, further replies wait. A single connection may use a
-    /// quarter of the limit.
+    /// Maximum bytes of encoded replies that peers have not yet read; beyond this, large replies are encoded part by part. A single
+    /// connection may use a quarter of the limit.
     /// </summary>
     public long HeldReplyBytesMax { get; init; } = 256L * 1024 * 1024;
 
