@@ -130,7 +130,7 @@ internal sealed class AppendPipeline(
         bool unused = false;
         try
         {
-            unused = await WriteRequestsAsync(connection, new EntryLoader(settings.Log)).ConfigureAwait(false);
+            unused = await WriteRequestsAsync(connection, new EntryLoader(settings.Log, settings.MaxLoadedBytes)).ConfigureAwait(false);
         }
         catch (Exception exception) when (CloseReason.IsLoss(exception))
         {

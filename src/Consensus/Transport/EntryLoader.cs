@@ -3,14 +3,9 @@ using Consul.Fast.Consensus.Core;
 namespace Consul.Fast.Consensus.Transport;
 
 /// <summary>Loads entries that are no longer in memory from the log, for the requests on one connection.</summary>
-internal sealed class EntryLoader(ILogStore log)
+/// <param name="bytesMax">See <see cref="RaftTransportSettings.MaxLoadedBytes"/>.</param>
+internal sealed class EntryLoader(ILogStore log, long bytesMax)
 {
-    /// <summary>
-    /// Maximum bytes of entries read for one request; a single entry may be larger. The core does not know the entries' sizes, so the
-    /// requested entries might not fit in memory on this server or on the peer.
-    /// </summary>
-    private const long BytesMax = 64 << 20;
-
     /// <summary>The last index of a request that was shortened, until the core resumes from there; 0 for none.</summary>
     private ulong _cutAt;
 
@@ -55,7 +50,7 @@ internal sealed class EntryLoader(ILogStore log)
                 }
 
                 bytes += entry.Data.Length;
-                if (i > 0 && bytes > BytesMax) return i;
+                if (i > 0 && bytes > bytesMax) return i;
                 entries[i] = entry;
             }
 

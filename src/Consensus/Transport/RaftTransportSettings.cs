@@ -39,6 +39,13 @@ public sealed record RaftTransportSettings
     /// </summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(10);
 
+    /// <summary>
+    /// Maximum bytes of entries that one request reads from the log; a single entry may be larger. The core does not know their sizes, so
+    /// those that it requests might not fit in memory here or on the peer. A peer that lags behind large entries receives this much per
+    /// round trip, so the default equals the window for entries that are in memory.
+    /// </summary>
+    public long MaxLoadedBytes { get; init; } = Core.Peer.MaxInflightBytes;
+
     /// <summary>How long an idle connection stays open.</summary>
     public TimeSpan IdleLimit { get; init; } = TimeSpan.FromSeconds(30);
 }

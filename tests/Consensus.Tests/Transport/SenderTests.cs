@@ -106,7 +106,7 @@ public sealed class SenderTests : AsyncDisposableTest
     [Fact]
     public async Task Batch_of_large_entries_is_cut_to_the_peers_size_limit()
     {
-        const int Size = 30 << 20;
+        const int Size = 3 << 20;
         _log.SetHardState(new HardState(1, 0, ""));
         _log.Append([.. Enumerable.Range(1, 8).Select(i => new LogEntry((ulong)i, 1, EntryType.Command, new byte[Size]))]);
         _receiver.Handler = static request => new AppendResponse(1, 0, Success: ((AppendRequest)request).PrevIndex == 0);
