@@ -25,15 +25,16 @@ internal static class HttpSettings
         ApiVersion = config.ApiVersion,
         Node = config.Node,
         Limits = config.Limits,
-        MaxWatches = GetMaxWatches(config.Limits),
+        MaxWatches = GetMaxWatches(config.Limits, config.Server.Enabled),
         Bodies = BodyQueue.Process,
         Acl = config.Acl,
         Ui = config.Ui,
     };
 
     /// <summary>An explicit connection limit, which is the same for all addresses, replaces the memory budget's limit.</summary>
-    private static long GetMaxWatches(LimitConfig limits) =>
-        limits.HttpMaxConnectionsPerLoopbackClient > limits.HttpMaxConnectionsPerClient ? MemoryBudget.Process.Watches : long.MaxValue;
+    private static long GetMaxWatches(LimitConfig limits, bool isServer) =>
+        limits.HttpMaxConnectionsPerLoopbackClient > limits.HttpMaxConnectionsPerClient
+            ? MemoryBudget.Process.GetWatches(isServer) : long.MaxValue;
 
     private static HttpListenAddress Listener(ListenAddress address, UnixSocketConfig sockets) => address.UnixPath is { } path
         ? new HttpListenAddress { UnixPath = path, Mode = sockets.Mode, User = sockets.User, Group = sockets.Group }

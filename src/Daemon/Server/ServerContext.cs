@@ -76,7 +76,7 @@ internal sealed class ServerContext(
     public NodeSpellings NodeSpellings { get; } = new(raft.Store);
 
     public KvStoreQuota KvQuota { get; } = new(
-        raft.Store, raft.Node, MemoryBudget.Process.KvStoreBytes, agent.Time, agent.Metrics, agent.Loggers.CreateLogger("agent.server.kvs"))
+        raft.Store, raft.Node, MemoryBudget.Process, agent.Time, agent.Metrics, agent.Loggers.CreateLogger("agent.server.kvs"))
     {
         ConfiguredLimit = agent.Config.Limits.KvMaxStoreSize,
     };

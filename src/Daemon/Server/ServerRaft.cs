@@ -1,6 +1,7 @@
 using Consul.Fast.Consensus.Node;
 using Consul.Fast.Consensus.Transport;
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Files;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Server.Admission;
@@ -48,6 +49,7 @@ internal sealed record ServerRaft(
             Timers = agent.Timers,
             Logger = logger,
             Metrics = agent.Metrics,
+            MaxLoadedBytes = MemoryBudget.Process.RaftCatchUpBytes,
         });
         node.Set(new RaftNode(
             RaftSettings.From(config) with { Metrics = agent.Metrics }, storage.Log, storage.Snapshots, store, agent.Timers, agent.Time,

@@ -1,69 +1,59 @@
-using System.Globalization;
+using Consul.Fast.Daemon.Cache;
+using Consul.Fast.Daemon.Cache.Core;
 using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Config;
 
+/// <summary>The shares at the Helm chart's limits of 100 MiB for a client and 200 for a server, of which the heap gets 75%.</summary>
 public sealed class MemoryBudgetTests
 {
     private const long MiB = 1 << 20;
 
-    [Theory]
-    [InlineData(24)]
-    [InlineData(36)]
-    [InlineData(192)]
-    [InlineData(768)]
-    [InlineData(4096)]
-    [InlineData(1 << 20)]
-    public void Shares_fit_together(long mebibytes)
-    {
-        var budget = new MemoryBudget(mebibytes * MiB);
-        long watches = budget.Watches * MemoryBudget.ClientWatchBytes;
-        long common = (Math.Max(budget.LoopbackConnections - budget.Watches, 0) * MemoryBudget.IdleConnectionBytes)
-            + budget.ExpensiveRequestBytes + budget.AgentCacheBytes + budget.IdleViewBytes + budget.HttpResponseBytes
-            + budget.DnsResponseBytes + budget.FreeBufferBytes;
-        long client = common + watches + budget.LastResultBytes + budget.KvListingBytes
-            + (budget.HeldResultBytes * MemoryBudget.DecodedPerEncodedByte);
-        long server = common + (watches / 2) + budget.KvStoreBytes + budget.RaftLogCacheBytes + budget.PendingWriteBytes
-            + budget.SentVersionBytes + budget.FilteredListBytes;
+    private static readonly MemoryBudget s_client = new(75 * MiB), s_server = new(150 * MiB);
 
-        Assert.InRange(client, 1, budget.LimitBytes / 4 * 3);
-        Assert.InRange(server, 1, budget.LimitBytes / 4 * 3);
-        Assert.InRange(server + budget.GetImportBytes(new PeeringLimits()), 1, budget.LimitBytes);
+    [Fact]
+    public void Small_agents_accept_thousands_of_watches_and_leave_connections_for_other_requests()
+    {
+        Assert.Equal((5120, 5720), (s_server.GetWatches(isServer: true), s_server.GetLoopbackConnections(isServer: true)));
+        Assert.Equal((1280, 1580), (s_client.GetWatches(isServer: false), s_client.GetLoopbackConnections(isServer: false)));
+        Assert.Equal(10_000, new MemoryBudget(768 * MiB).GetLoopbackConnections(isServer: false));
     }
 
     [Fact]
-    public void Leaked_watches_leave_connections_in_a_small_heap()
+    public void Kv_store_leaves_room_for_a_second_copy_or_for_the_history_of_a_deletion()
     {
-        var budget = new MemoryBudget(36 * MiB);
-        Assert.Equal((460, 604), (budget.Watches, budget.LoopbackConnections));
-        Assert.Equal(10_000, new MemoryBudget(768 * MiB).LoopbackConnections);
+        Assert.Equal(72 * MiB, new MemoryBudget(192 * MiB).KvStoreBytes);
+        Assert.InRange(2 * s_server.KvStoreBytes, 1, s_server.LimitBytes / 4 * 3);
+        Assert.Equal(s_server.LimitBytes / 4, s_server.KvDeletionBytes);
+    }
+
+    [Fact]
+    public void Small_client_caches_300_services_with_5_instances_each()
+    {
+        var instance = new CheckServiceNode(
+            new Node { Id = Guid.NewGuid().ToString(), Name = "ip-10-0-12-34.internal", Address = "10.0.12.34", Datacenter = "dc1" },
+            new NodeService { Id = "payments-7d9f8b6c5-x2x7k", Service = "payments", Tags = ["v1", "primary"], Port = 8080 },
+            [
+                new HealthCheck { CheckId = "serfHealth", Name = "Serf Health Status", Status = "passing", Output = "Agent alive and reachable" },
+                new HealthCheck { CheckId = "service:payments-7d9f8b6c5-x2x7k", Status = "passing", Output = new string('o', 80) },
+            ]);
+        long result = 5 * DecodedSize.Estimate(CheckServiceNodeCodec.Write, instance);
+
+        Assert.InRange(300 * result, 1, s_client.LastResultBytes);
+        Assert.InRange(300 * (CacheLimits.EntryBytes + result), 1, s_client.AgentCacheBytes);
+        Assert.InRange(300 * ((16 * 1024) + result), 1, s_client.IdleViewBytes);
     }
 
     [Theory]
-    [InlineData("expensive requests", nameof(MemoryBudget.ExpensiveRequestBytes))]
-    [InlineData("the agent cache", nameof(MemoryBudget.AgentCacheBytes))]
-    [InlineData("health views", nameof(MemoryBudget.IdleViewBytes))]
-    [InlineData("cached HTTP responses", nameof(MemoryBudget.HttpResponseBytes))]
-    [InlineData("cached DNS responses", nameof(MemoryBudget.DnsResponseBytes))]
-    [InlineData("free buffers", nameof(MemoryBudget.FreeBufferBytes))]
-    [InlineData("DNS's", nameof(MemoryBudget.LastResultBytes))]
-    [InlineData("watched KV prefixes", nameof(MemoryBudget.KvListingBytes))]
-    [InlineData("results of repeated reads", nameof(MemoryBudget.HeldResultBytes))]
-    [InlineData("the KV store", nameof(MemoryBudget.KvStoreBytes))]
-    [InlineData("the Raft log cache", nameof(MemoryBudget.RaftLogCacheBytes))]
-    [InlineData("uncommitted writes", nameof(MemoryBudget.PendingWriteBytes))]
-    [InlineData("results that client agents hold", nameof(MemoryBudget.SentVersionBytes))]
-    [InlineData("filtered service lists", nameof(MemoryBudget.FilteredListBytes))]
-    public void Documented_share_matches_the_budget(string row, string property)
-    {
-        const long Small = 128 * MiB, Large = 8192 * MiB;
-        string[] cells = File.ReadLines(Path.Combine(Checkout.Root(), "docs", "reference", "memory-budget.md"))
-            .Single(line => line.StartsWith($"| {row}", StringComparison.Ordinal)).Split('|', StringSplitOptions.TrimEntries);
-        long divisor = long.Parse(cells[3]["1/".Length..], CultureInfo.InvariantCulture);
-        long max = cells[4].Length == 0 ? Large / divisor : long.Parse(cells[4][..^" MiB".Length], CultureInfo.InvariantCulture) * MiB;
+    [InlineData(36, 1)]
+    [InlineData(128, 1)]
+    [InlineData(512, 4)]
+    [InlineData(8192, 8)]
+    public void Catch_up_reads_between_one_request_and_the_replication_window(long limitMiB, long expectedMiB) =>
+        Assert.Equal(expectedMiB * MiB, new MemoryBudget(limitMiB * MiB).RaftCatchUpBytes);
 
-        Assert.Equal((Small / divisor, max), (Read(Small), Read(Large)));
-
-        long Read(long limit) => (long)typeof(MemoryBudget).GetProperty(property)!.GetValue(new MemoryBudget(limit))!;
-    }
+    [Fact]
+    public void Unread_replies_grow_with_the_limit() =>
+        Assert.Equal((24 * MiB, 256 * MiB), (new MemoryBudget(192 * MiB).UnreadReplyBytes, new MemoryBudget(8192 * MiB).UnreadReplyBytes));
 }

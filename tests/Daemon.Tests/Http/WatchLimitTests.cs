@@ -58,7 +58,8 @@ public sealed class WatchLimitTests
     [InlineData("limits { http_max_conns_per_client = 0 }", false)]
     [InlineData("limits { http_max_conns_per_client = 50 }", false)]
     public void Explicit_connection_limit_replaces_the_budget(string config, bool isLimited) => Assert.Equal(
-        isLimited ? MemoryBudget.Process.Watches : long.MaxValue, HttpSettings.From(ConfigSetup.Server(config).Config).MaxWatches);
+        isLimited ? MemoryBudget.Process.GetWatches(isServer: true) : long.MaxValue,
+        HttpSettings.From(ConfigSetup.Server(config).Config).MaxWatches);
 
     private static byte[] Encode(string query, string header) =>
         Encoding.ASCII.GetBytes($"GET /v1/watch{query} HTTP/1.1\r\nHost: test\r\n{header}\r\n");

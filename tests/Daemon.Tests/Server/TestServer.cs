@@ -73,7 +73,7 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
         if (access is { Enabled: true }) Tokens = new LocalTokenResolver(Config, Store, () => access.Tokens.AgentMaster, time, NullLogger.Instance);
         if (Tokens.IsEnabled) WriteOrder = new WriteOrder(Store);
         NodeSpellings = new NodeSpellings(Store);
-        KvQuota = new KvStoreQuota(Store, Raft, defaultLimit: 1L << 30, time, Metrics, NullLogger.Instance);
+        KvQuota = new KvStoreQuota(Store, Raft, new MemoryBudget(4L << 30), time, Metrics, NullLogger.Instance);
         Levels = new StateLevelGate(Raft, Store, id => FindLevelTags(id), () => SecondaryMembers, time, NullLogger.Instance);
         Commands = new CommandProposer(Raft, levels: Levels, envelopes: new CommandEnvelopes(this), order: WriteOrder);
         Gate = new LeaderGate(this);

@@ -18,8 +18,8 @@ public sealed class KvStoreLimitTests
         AgentResponse response;
         int writes = 0;
         while ((response = await WriteAsync(writes)).Status == 200) writes++;
-        Assert.StartsWith("KV store is full: the write would grow it beyond 48 MiB", response.Expect(507).Text, StringComparison.Ordinal);
-        Assert.StartsWith("CRITICAL  kv: the KV store has 4", (await server.Run("doctor", "-only=kv")).Out, StringComparison.Ordinal);
+        Assert.StartsWith("KV store is full: the write would grow it beyond 72 MiB", response.Expect(507).Text, StringComparison.Ordinal);
+        Assert.StartsWith("CRITICAL  kv: the KV store has 7", (await server.Run("doctor", "-only=kv")).Out, StringComparison.Ordinal);
 
         byte[] snapshot = (await server.Api.Get("/v1/snapshot")).Expect(200).Body;
         (await server.Api.Put("/v1/snapshot", snapshot)).Expect(200);

@@ -7,7 +7,7 @@ namespace Consul.Fast.EndToEnd.Tests;
 /// <summary>An agent with little memory survives more watches and large writes than fit into its heap.</summary>
 public sealed class SmallHeapTests
 {
-    private const int HeapMiB = 64, WatchesMax = 819;
+    private const int HeapMiB = 64, WatchesMax = 2184;
 
     [Fact]
     public async Task Leaked_watches_are_rejected_while_other_requests_succeed()

@@ -1,6 +1,7 @@
 using Consul.Fast.Daemon.Compatibility;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Platform;
+using Consul.Fast.Storage.Inspection;
 using Consul.Fast.Storage.Snapshots;
 using Consul.Fast.Storage.State.Downgrade;
 
@@ -8,7 +9,8 @@ namespace Consul.Fast.Daemon.Cli.Migrate;
 
 /// <summary>What a snapshot shows to stop working. A running server's state is streamed, so its host needs no spare memory.</summary>
 /// <param name="Problem">Why the cluster must not move; null if it may.</param>
-internal sealed record ClusterInspection(SnapshotCompatibility Compatibility, string? Problem, IReadOnlyList<string> Notes)
+/// <param name="KvBytes">The size that the KV store will have.</param>
+internal sealed record ClusterInspection(SnapshotCompatibility Compatibility, string? Problem, IReadOnlyList<string> Notes, long KvBytes = 0)
 {
     private const string Hint = "save a current snapshot and pass it with -snapshot";
 
@@ -29,7 +31,7 @@ internal sealed record ClusterInspection(SnapshotCompatibility Compatibility, st
             List<string> notes = [.. snapshot.Warnings, .. state.Warnings, .. compatibility.Warnings, .. compatibility.Notes];
             if (isDataDirectory) notes.Add($"is taken from this server's Raft data; to include later changes, {Hint}");
             else if (notes.Count == 0 && compatibility.Error is null) notes.Add($"nothing in {path} will stop working");
-            return new(compatibility, compatibility.Error, notes);
+            return new(compatibility, compatibility.Error, notes, SavedKeys.Measure(snapshot.State));
         }
         catch (Exception ex) when (ex is InvalidDataException or SnapshotFileException || GoErrors.IsFileError(ex))
         {

@@ -46,7 +46,7 @@ internal sealed record ImportRehearsal(ImportOutcome Outcome, string Text, Clust
         if (consul.DescribeReplacedVoters() is { } replaced) notes = [replaced, .. notes];
         return new(
             ImportOutcome.Starts, $"can be imported, up to its last entry: term {consul.Position.Term}, index {consul.Position.Index}",
-            new ClusterInspection(compatibility, compatibility.Error, [.. notes.Distinct()]));
+            new ClusterInspection(compatibility, compatibility.Error, [.. notes.Distinct()], SavedKeys.Measure(replayed.State)));
     }
 }
 

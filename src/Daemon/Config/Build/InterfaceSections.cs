@@ -86,7 +86,8 @@ internal static class InterfaceSections
         return new LimitConfig
         {
             HttpMaxConnectionsPerClient = reader.Int(HttpConnectionsKey),
-            HttpMaxConnectionsPerLoopbackClient = reader.Has(HttpConnectionsKey) ? 0 : OpenFileLimit.GetDefaultLoopbackConnections(),
+            HttpMaxConnectionsPerLoopbackClient =
+                reader.Has(HttpConnectionsKey) ? 0 : OpenFileLimit.GetDefaultLoopbackConnections(reader.Flag("server")),
             HttpsHandshakeTimeout = reader.Duration("limits.https_handshake_timeout"),
             RpcHandshakeTimeout = reader.Duration("limits.rpc_handshake_timeout"),
             RpcMaxConnectionsPerClient = reader.Int("limits.rpc_max_conns_per_client"),

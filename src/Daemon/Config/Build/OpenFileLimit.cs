@@ -10,8 +10,8 @@ internal static class OpenFileLimit
     private const int Reserved = 20;
 
     /// <summary>Returns the memory budget's limit, but leaves half of the descriptors to other addresses and to the cluster.</summary>
-    public static int GetDefaultLoopbackConnections() => (int)Math.Min(
-        MemoryBudget.Process.LoopbackConnections,
+    public static int GetDefaultLoopbackConnections(bool isServer) => (int)Math.Min(
+        MemoryBudget.Process.GetLoopbackConnections(isServer),
         CurrentPlatform.Host.ReadLimit(ProcessLimit.OpenFiles) is >= 0 and long limit ? limit / 2 : long.MaxValue);
 
     /// <exception cref="ConfigException">A single client could exhaust all file descriptors.</exception>

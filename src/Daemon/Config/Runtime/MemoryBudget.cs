@@ -2,20 +2,26 @@ namespace Consul.Fast.Daemon.Config.Runtime;
 
 /// <summary>
 /// Divides the agent's memory limit among everything that can grow. Each share is a fraction of the limit, up to a maximum beyond which
-/// more memory gains little. Without peering, the shares of a server or a client agent add up to at most three quarters of the limit; the
-/// rest is for the catalog, the agent itself and the GC.
+/// more memory gains little.
 /// </summary>
+/// <remarks>
+/// The shares add up to more than the limit. Each stops one runaway consumer, and no deployment fills all at once. They do not depend on
+/// the measured heap: only a full GC knows it, it omits TLS buffers, and the leader cannot see a follower's.
+/// </remarks>
 /// <param name="LimitBytes">The heap hard limit, or the host's memory if there is none.</param>
 internal sealed record MemoryBudget(long LimitBytes)
 {
-    /// <summary>A client agent's memory for a blocking query or a stream, with its connection and its upstream query.</summary>
-    public const int ClientWatchBytes = 20 << 10;
-
-    /// <summary>The memory of an HTTP connection between two requests.</summary>
-    public const int IdleConnectionBytes = 4 << 10;
-
     /// <summary>The most memory that decoded rows need per encoded byte, if they have many short tags and metadata.</summary>
     public const int DecodedPerEncodedByte = 8;
+
+    /// <summary>A server's memory for a blocking query or a stream, with its connection.</summary>
+    private const int ServerWatchBytes = 10 << 10;
+
+    /// <summary>The same on a client agent, which also has an upstream query.</summary>
+    private const int ClientWatchBytes = 20 << 10;
+
+    /// <summary>The memory of an HTTP connection between two requests.</summary>
+    private const int IdleConnectionBytes = 4 << 10;
 
     private const long MiB = 1 << 20;
 
@@ -23,12 +29,6 @@ internal sealed record MemoryBudget(long LimitBytes)
     public static MemoryBudget Process { get; } = new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
 
     // Every agent
-
-    /// <summary>Blocking queries and streams over HTTP: a quarter of the limit. A server has no upstream queries, and needs half.</summary>
-    public long Watches => Share(4) / ClientWatchBytes;
-
-    /// <summary>Exceeds <see cref="Watches"/>, so that a program that leaks them leaves connections for other requests.</summary>
-    public long LoopbackConnections => Math.Min(Watches + (Share(64) / IdleConnectionBytes), 10_000);
 
     public long ExpensiveRequestBytes => Share(16, max: 128 * MiB);
 
@@ -40,10 +40,10 @@ internal sealed record MemoryBudget(long LimitBytes)
     /// <summary>The bytes that one HTTP connection receives before a handler reads them.</summary>
     public int ReadAheadBytes => (int)Share(2048, max: MiB);
 
-    public long AgentCacheBytes => Share(16, max: 64 * MiB);
+    public long AgentCacheBytes => Share(8, max: 64 * MiB);
 
     /// <summary>The health views that no request waits for.</summary>
-    public long IdleViewBytes => Share(32);
+    public long IdleViewBytes => Share(8);
 
     public long HttpResponseBytes => Share(32, max: 32 * MiB);
 
@@ -54,7 +54,7 @@ internal sealed record MemoryBudget(long LimitBytes)
     // Client agents
 
     /// <summary>The last results of DNS reads, for an outage of the servers.</summary>
-    public long LastResultBytes => Share(16, max: 32 * MiB);
+    public long LastResultBytes => Share(8, max: 32 * MiB);
 
     public long KvListingBytes => Share(16, max: 64 * MiB);
 
@@ -63,12 +63,21 @@ internal sealed record MemoryBudget(long LimitBytes)
 
     // Servers
 
-    /// <summary>The KV store and its history.</summary>
-    public long KvStoreBytes => Share(4);
+    /// <summary>The KV store and its history. Leaves room for a second copy, which a restore or a lagging follower needs.</summary>
+    public long KvStoreBytes => 3 * Share(8);
+
+    /// <summary>The history that one recursive delete may add, in addition to a full store.</summary>
+    public long KvDeletionBytes => Share(4);
 
     public long RaftLogCacheBytes => Share(32, max: 32 * MiB);
 
+    /// <summary>The entries that one request to a lagging follower reads from disk. The follower is assumed to be as large.</summary>
+    public long RaftCatchUpBytes => Math.Max(MiB, Share(128, max: 8 * MiB));
+
     public long PendingWriteBytes => Share(32, max: 64 * MiB);
+
+    /// <summary>The encoded RPC replies that other agents have not read.</summary>
+    public long UnreadReplyBytes => Share(8, max: 256 * MiB);
 
     /// <summary>The encoded size of the rows that are remembered for conditional reads. The state store shares most of them.</summary>
     public long SentVersionBytes => Share(64, max: 128 * MiB);
@@ -77,6 +86,12 @@ internal sealed record MemoryBudget(long LimitBytes)
 
     /// <summary>Returns the share of the catalogs that all peers together have exported to this cluster.</summary>
     public long GetImportBytes(PeeringLimits peering) => LimitBytes / 100 * peering.MaxHeapPercent;
+
+    /// <summary>Returns the number of blocking queries and streams over HTTP, which may use a third of the limit.</summary>
+    public long GetWatches(bool isServer) => Share(3) / (isServer ? ServerWatchBytes : ClientWatchBytes);
+
+    /// <summary>Exceeds <see cref="GetWatches"/>, so that a program that leaks them leaves connections for other requests.</summary>
+    public long GetLoopbackConnections(bool isServer) => Math.Min(GetWatches(isServer) + (Share(64) / IdleConnectionBytes), 10_000);
 
     private long Share(int divisor, long max = long.MaxValue) => Math.Min(LimitBytes / divisor, max);
 }

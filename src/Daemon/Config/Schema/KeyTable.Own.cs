@@ -38,7 +38,7 @@ internal static partial class KeyTable
         new("kv_replication[].source_datacenter", KeyType.String, Description: "The datacenter from which the keys are read."),
         new("kv_replication[].token", KeyType.String, ComputedDefault: "the replication token",
             Description: "A token with `key:read` on the whole prefix in the source datacenter."),
-        new("limits.kv_max_store_size", KeyType.Int, Reloadable: true, ComputedDefault: "a quarter of the server's heap limit",
+        new("limits.kv_max_store_size", KeyType.Int, Reloadable: true, ComputedDefault: "3/8 of the server's heap limit",
             Description: "The [size of the KV store](kv.md#size-limit) with its history, in bytes, beyond which the leader rejects writes "
                 + "that grow it. 0 selects the default, and a negative value means no limit."),
         new("limits.overload_max_delay", KeyType.Duration, Reloadable: true, Default: "10s",

@@ -57,8 +57,9 @@ internal sealed class RpcPort : IProtocolHandlers, IAsyncDisposable
         _metrics = metrics;
         _logger = loggers.CreateLogger("agent.server.rpc");
         (Methods, InsecureMethods) = (methods, insecure);
-        _server = new RpcServer(Track(methods), new RpcServerSettings(), timers, _logger, metrics);
-        _insecure = new RpcServer(Track(insecure), new RpcServerSettings(), timers, _logger, metrics);
+        var settings = new RpcServerSettings { HeldReplyBytesMax = MemoryBudget.Process.UnreadReplyBytes };
+        _server = new RpcServer(Track(methods), settings, timers, _logger, metrics);
+        _insecure = new RpcServer(Track(insecure), settings, timers, _logger, metrics);
         _snapshots = new SnapshotExchange(snapshots, timers.Time);
         _limiter = new ConnectionLimiter(config.Limits.RpcMaxConnectionsPerClient)
         {

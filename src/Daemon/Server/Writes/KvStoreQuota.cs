@@ -17,17 +17,20 @@ namespace Consul.Fast.Daemon.Server;
 /// <remarks>
 /// A write reserves its growth until it is applied, so concurrent writes cannot exceed the limit together. Far from the limit it reserves
 /// an upper bound, which needs no lookup or allocation. Near the limit, a trial run finds the real growth. Locks with small values may use
-/// further space above the limit, or above the size at which this leader found the store.
+/// further space above the limit, or above the size at which this leader found the store. Small writes below a held lock's folder may use
+/// half of that space, because programs such as Vault and Patroni store a key there before they become active.
 /// </remarks>
-/// <param name="defaultLimit">The limit in bytes unless the configuration sets one.</param>
 internal sealed partial class KvStoreQuota(
-    StateStore store, IConsensus consensus, long defaultLimit, TimeProvider time, IMetrics metrics, ILogger logger)
+    StateStore store, IConsensus consensus, MemoryBudget budget, TimeProvider time, IMetrics metrics, ILogger logger)
 {
     /// <summary>The largest value of a small lock. The output chunks of <c>exec</c> have this size.</summary>
     internal const int LockValueMax = 4096;
 
     /// <summary>Small locks may exceed the limit by this fraction of it.</summary>
     private const int LockSpaceDivisor = 8;
+
+    /// <summary>A store of this fraction of its limit deserves a warning.</summary>
+    private const double NearlyFull = 0.9;
 
     private readonly Lock _gate = new();
     private readonly LogThrottle _rejectionLog = LogThrottle.OncePer(TimeSpan.FromMinutes(1), time);
@@ -45,13 +48,21 @@ internal sealed partial class KvStoreQuota(
     public long ConfiguredLimit { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     /// <summary>The limit in bytes; 0 if there is none.</summary>
-    public long Limit => ConfiguredLimit is not 0 and var configured ? Math.Max(configured, 0) : defaultLimit;
+    public long Limit => GetLimit(ConfiguredLimit, budget);
 
     /// <summary>
     /// The most history that the recursive deletes of one request may add. History retains a whole delete, whatever the rule's size, and a
     /// server that ran out of memory while applying it would do so again at every start.
     /// </summary>
-    private long DeletionLimit => Math.Max(Limit, defaultLimit);
+    private long DeletionLimit => Math.Max(ConfiguredLimit, budget.KvDeletionBytes);
+
+    /// <summary>Returns the limit in bytes for a value of the setting; 0 if there is none.</summary>
+    public static long GetLimit(long configured, MemoryBudget budget) => configured == 0 ? budget.KvStoreBytes : Math.Max(configured, 0);
+
+    /// <summary>Returns the warning for a store that is nearly full or above its limit, and null for any other.</summary>
+    public static string? DescribeShortage(long size, long limit) => limit == 0 || size < limit * NearlyFull ? null
+        : $"the KV store has {KvLimits.FormatSize(size)}, and writes that grow it beyond {KvLimits.FormatSize(limit)} are rejected; "
+            + $"give the servers more memory, or raise {LimitConfig.KvMaxStoreSizeKey}";
 
     public Reservation Reserve(KvsRequest request) => Reserve(request, Add(default, request.Op, request.DirEnt));
 
@@ -97,10 +108,24 @@ internal sealed partial class KvStoreQuota(
         long bytes = growth.RowBytes + growth.HistoryBytes;
         // History must not keep a client from acquiring or releasing a lock that needs no further space.
         if (bytes <= 0 || (!demand.HasData && growth.RowBytes <= 0)) return default;
-        return ReserveExactly(bytes, limit, isSmallLock: demand is { HasData: false, HasLargeValue: false });
+        long lockSpace = limit / LockSpaceDivisor;
+        return ReserveExactly(
+            bytes, limit, demand.HasLargeValue ? 0 : !demand.HasData ? lockSpace : IsBelowLocks(request) ? lockSpace / 2 : 0);
     }
 
-    private Reservation ReserveExactly(long bytes, long limit, bool isSmallLock)
+    /// <summary>Returns whether all data that a request stores is below the folders of held locks.</summary>
+    private bool IsBelowLocks(ICommandRequest request) => request switch
+    {
+        KvsRequest write => IsBelowLock(write.Op, write.DirEnt),
+        TxnRequest transaction => transaction.Ops.All(op => op.Kv is not { } kv || IsBelowLock(kv.Verb, kv.DirEnt)),
+        _ => false,
+    };
+
+    private bool IsBelowLock(string op, DirEntry entry) =>
+        !default(Demand).With(op, entry).HasData || store.Current.IsBelowLockFolder(entry.Key);
+
+    /// <param name="lockSpace">How much of the space for locks the write may use.</param>
+    private Reservation ReserveExactly(long bytes, long limit, long lockSpace)
     {
         long size;
         lock (_gate)
@@ -112,8 +137,7 @@ internal sealed partial class KvStoreQuota(
             (ulong, ulong, long) period = (consensus.Status.Term, state.LastRestoreIndex(watches: null), limit);
             _lockSpaceStart = Math.Max(limit, period == _period ? Math.Min(_lockSpaceStart, size) : size);
             _period = period;
-            long excess = size + reserved + bytes - (isSmallLock ? _lockSpaceStart : limit);
-            if (excess <= (isSmallLock ? limit / LockSpaceDivisor : 0)) return Grant(bytes);
+            if (size + reserved + bytes <= (lockSpace > 0 ? _lockSpaceStart + lockSpace : limit)) return Grant(bytes);
         }
 
         metrics.IncrCounter("kvs.store.rejected");
@@ -128,8 +152,8 @@ internal sealed partial class KvStoreQuota(
     }
 
     [LoggerMessage(7810, LogLevel.Error,
-        "KV store is full, rejecting writes that grow it; delete keys or history, add memory, or raise " + LimitConfig.KvMaxStoreSizeKey
-        + ": bytes={Bytes} history_bytes={HistoryBytes} limit={Limit}")]
+        "KV store is full, rejecting writes that grow it; add memory, raise " + LimitConfig.KvMaxStoreSizeKey
+        + ", or delete keys or history: bytes={Bytes} history_bytes={HistoryBytes} limit={Limit}")]
     private static partial void LogRejected(ILogger logger, long bytes, long historyBytes, long limit);
 
     /// <summary>The space of one write. Must be disposed exactly once, after the write was applied or has failed.</summary>

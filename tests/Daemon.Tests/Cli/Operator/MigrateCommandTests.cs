@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Tests.Newer;
+using Consul.Fast.Daemon.Tests.Server;
 
 namespace Consul.Fast.Daemon.Tests.Cli;
 
@@ -166,6 +167,21 @@ public sealed class MigrateCommandTests : IDisposable
         CliRun run = await agent.Run("migrate", "status");
         Assert.Equal(1, run.Exit);
         Assert.Contains("node:read", run.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(10_000, true)]
+    [InlineData(20_000, false)]
+    public async Task Check_warns_if_the_KV_store_will_be_full(int limit, bool warns)
+    {
+        await using TestServer server = await TestServer.StartAsync();
+        await server.PutAsync("/v1/kv/a", new string('v', 12_000));
+        string path = $"{_folder}/state.snap";
+        await File.WriteAllBytesAsync(path, await server.Http.Client.GetByteArrayAsync(new Uri("/v1/snapshot", UriKind.Relative)));
+
+        CliRun run = await CheckAsync($"{Server} limits {{ kv_max_store_size = {limit} }}", copyTo: null, path);
+
+        Assert.Equal((0, warns), (run.Exit, run.Out.Contains("the KV store has 12351 bytes", StringComparison.Ordinal)));
     }
 
     private static StubAgent CreateAgent(string agents)

@@ -89,6 +89,51 @@ public sealed class KvStoreQuotaTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Small_writes_below_a_held_locks_folder_use_half_of_the_space_for_locks()
+    {
+        string session = await _server.CreateSessionAsync();
+        await AcceptAsync($"/v1/kv/root-lock?acquire={session}");
+        long limit = FillUp();
+        await RejectAsync("/v1/kv/vault/core/leader/a");
+        await AcceptAsync($"/v1/kv/vault/core/lock?acquire={session}");
+
+        await AcceptAsync("/v1/kv/vault/core/leader/a", Value(1000));
+        await AcceptAsync("/v1/txn", $"[{Op("set", "vault/core/leader/b")},{Op("get", "big")}]");
+        await RejectAsync("/v1/txn", $"[{Op("set", "vault/core/leader/c")},{Op("set", "vault/lease")}]");
+        await RejectAsync("/v1/kv/vault/core/large", Value(KvStoreQuota.LockValueMax + 1));
+        await RejectAsync("/v1/kv/vault/corea");
+        await RejectAsync("/v1/kv/new");
+        int count = 0;
+        while (count < 1000 && (await _server.PutAsync($"/v1/kv/vault/core/{count}", "x")).Status == 200) count++;
+        Assert.InRange(Size - limit, (limit / 16) - 100, limit / 16);
+        await AcceptAsync($"/v1/kv/other/lock?acquire={session}", "me");
+    }
+
+    [Fact]
+    public async Task Released_lock_gives_its_folder_no_space()
+    {
+        string session = await _server.CreateSessionAsync();
+        await AcceptAsync($"/v1/kv/app/lock?acquire={session}");
+        await AcceptAsync($"/v1/kv/app/lock?release={session}");
+        FillUp();
+        await RejectAsync("/v1/kv/app/new");
+    }
+
+    [Theory]
+    [InlineData(Length, true)]
+    [InlineData(2 * Length, false)]
+    [InlineData(-1, false)]
+    public async Task Restore_warns_of_a_full_store(long limit, bool warns)
+    {
+        byte[] snapshot = await _server.Http.Client.GetByteArrayAsync(new Uri("/v1/snapshot", UriKind.Relative));
+        _server.KvQuota.ConfiguredLimit = limit;
+
+        Reply reply = await _server.PutAsync("/v1/snapshot", snapshot);
+
+        Assert.Equal((200, warns), (reply.Status, reply.Body.Contains("raise limits.kv_max_store_size", StringComparison.Ordinal)));
+    }
+
+    [Fact]
     public void Writes_in_flight_share_the_free_space()
     {
         _server.KvQuota.ConfiguredLimit = Size + 100_000;

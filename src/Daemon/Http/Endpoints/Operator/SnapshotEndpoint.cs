@@ -46,7 +46,7 @@ internal sealed class SnapshotEndpoint(ISnapshots snapshots)
             return;
         }
 
-        // The body lists only what the restore left out.
+        // The body lists only what the restore left out, or what will not work.
         var skipped = new StringBuilder();
         foreach (string line in result.Value)
         {

@@ -7,6 +7,7 @@ using Consul.Fast.Daemon.Server.Restore;
 using Consul.Fast.Net;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.Snapshots;
+using Consul.Fast.Storage.State;
 using Consul.Fast.Storage.State.Downgrade;
 using Microsoft.Extensions.Logging;
 
@@ -156,6 +157,8 @@ internal sealed class SnapshotService(
             List<string> warnings = [.. omissions, .. state.Warnings, .. compatibility.Findings];
             if (compatibility.UsesPeering && !server.Config.Connect.PeeringEnabled) warnings.Add(SnapshotCompatibility.PeeringDisabled);
             if (pausesPeerings) warnings.Add(peerings.Warning);
+            if (KvStoreQuota.DescribeShortage(KvStoreSize.Measure(server.Store.Current), server.KvQuota.Limit) is { } shortage)
+                warnings.Add(shortage);
             return warnings;
         }
     }
