@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using Consul.Fast.Daemon.Agent;
 using Consul.Fast.Daemon.Agent.Certificates;
 using Consul.Fast.Daemon.Agent.Certificates.Renewal;
+using Consul.Fast.Daemon.Agent.Memory;
 using Consul.Fast.Daemon.AutoJoin;
 using Consul.Fast.Daemon.Cli;
 using Consul.Fast.Daemon.Config;
@@ -107,6 +108,7 @@ internal sealed class AgentCommand : ICommand
         StartupWarnings.LogForSources(loaded, logger);
         if (loaded.Config.Node.StopOnStdinClose) StdinWatcher.Start(logger);
         StartupWarnings.LogForHost(loaded.Config, logger);
+        OutOfMemoryExit.Install(context.RawError, ExitCode.Error);
         BufferPool.Shared.RetainedBytesMax = MemoryBudget.Process.FreeBufferBytes;
         AgentConfig config = Prepare(loaded.Config);
         string hostName = environment.HostName();
@@ -173,6 +175,7 @@ internal sealed class AgentCommand : ICommand
         }
         catch (Exception e)
         {
+            OutOfMemoryExit.ExitIfCausedBy(e);
             if (created) logger.RunBroken(e);
             else logger.StartFailed(e);
             return ExitCode.Error;

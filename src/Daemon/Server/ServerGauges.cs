@@ -1,10 +1,12 @@
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Server.Leader;
+using Consul.Fast.Daemon.Server.Load;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
+using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server;
 
@@ -34,14 +36,16 @@ internal sealed class ServerGauges : IDisposable
     private readonly IMetricSeries _billable;
     private readonly UsageGauge _peerings;
     private readonly CertificateGauges _certificates;
+    private readonly MemoryWarnings _memory;
     private (ulong Index, DateTime AppendedAt) _oldest;
     private ITimer? _timer;
     private int _seconds;
     private bool _hasReportedKvHistory;
     private bool _isStopped;
 
-    public ServerGauges(IServerContext server, SessionTimers sessions, IMembership members, ILogStore log, IMetrics metrics)
+    public ServerGauges(IServerContext server, SessionTimers sessions, IMembership members, ILogStore log, IMetrics metrics, ILogger logger)
     {
+        _memory = new MemoryWarnings(server, logger);
         _server = server;
         _sessions = sessions;
         _members = members;
@@ -84,6 +88,7 @@ internal sealed class ServerGauges : IDisposable
         {
             if (_isStopped) return;
             ReportProgress();
+            _memory.Check();
             if (_seconds++ % SecondsPerCount != 0) return;
             ReportHoldings();
             _server.Load?.LogBottlenecks();

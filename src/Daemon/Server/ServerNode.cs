@@ -1,5 +1,6 @@
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Agent.Memory;
 using Consul.Fast.Daemon.Audit;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Grpc;
@@ -127,7 +128,7 @@ internal sealed class ServerNode : IAgentRole
         RpcRegistry registry = methods.OnWire(routed.Others, time, Sampler, Overload);
         RpcRegistry insecure = InsecureServices.CreateRegistry(server, routed.Others, autoConfig, audit);
         _port = new RpcPort(config, registry, insecure, routed.Others.Snapshots, raft, grpc, tls, timers, metrics, loggers);
-        _gauges = new ServerGauges(server, leadership.Sessions, lan, raft.Storage.Log, metrics);
+        _gauges = new ServerGauges(server, leadership.Sessions, lan, raft.Storage.Log, metrics, server.Logger);
         _diskGauges = new DiskGauges(config.Node.DevMode ? "" : config.Node.DataDir, metrics, time);
         _leave = new LeaveSequence(raft.Node, network.Servers, server.Readiness, config.Node.Id, time, server.Logger);
         (_bootstrapper, _import) = (CreateBootstrapper(server), new ClusterImport(server));
@@ -291,6 +292,7 @@ internal sealed class ServerNode : IAgentRole
     public async Task ExitWhenRaftFailsAsync(Action exit)
     {
         Exception cause = await RaftFailure;
+        OutOfMemoryExit.ExitIfCausedBy(cause);
         ServerLog.RaftStopped(Logger, cause.Message);
         exit();
     }

@@ -43,12 +43,9 @@ public sealed class ScratchState
     /// <summary>Returns the number of records per type, omitting empty types.</summary>
     public IReadOnlyList<KeyValuePair<string, int>> Count()
     {
-        var counter = new Counter([Tables], prefix: "");
-        foreach (ISnapshotTable table in StateSchema.AllTables) table.Accept(counter);
-        if (Chunks.Count > 0) counter.Counts.Add(new("unfinished large writes", Chunks.Count));
-        var imported = new Counter(Imports.Values, prefix: "imported ");
-        foreach (ISnapshotTable table in StateSchema.CatalogTables) table.Accept(imported);
-        return [.. counter.Counts, .. imported.Counts];
+        List<KeyValuePair<string, int>> counts = TableCounts.Count(StateSchema.AllTables, [Tables], prefix: "");
+        if (Chunks.Count > 0) counts.Add(new("unfinished large writes", Chunks.Count));
+        return [.. counts, .. TableCounts.Count(StateSchema.CatalogTables, Imports.Values, prefix: "imported ")];
     }
 
     /// <summary>Returns the inconsistencies that would affect a server restoring this state, one sentence each.</summary>
@@ -79,15 +76,4 @@ public sealed class ScratchState
     }
 
     internal StateTables GetImports(string peer) => Imports.GetValueOrDefault(peer, StateTables.Empty);
-
-    private sealed class Counter(IEnumerable<StateTables> states, string prefix) : ISnapshotTableVisitor
-    {
-        public List<KeyValuePair<string, int>> Counts { get; } = [];
-
-        public void Visit<T>(SnapshotTable<T> table)
-        {
-            int count = states.Sum(tables => table.Rows(tables).Count);
-            if (count > 0) Counts.Add(new(prefix + (count == 1 ? table.Noun.One : table.Noun.Many), count));
-        }
-    }
 }

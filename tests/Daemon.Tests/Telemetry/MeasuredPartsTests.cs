@@ -135,7 +135,7 @@ public sealed class MeasuredPartsTests
             new Member("n1", IPAddress.Loopback, 8301, [new("role", "consul")], MemberStatus.Alive), keyring: null);
         using var log = new MemoryRaftLog();
         using var gauges = new ServerGauges(
-            server, new SessionTimers(server.Store, server.Commands, timers, NullLogger.Instance), members, log, metrics);
+            server, new SessionTimers(server.Store, server.Commands, timers, NullLogger.Instance), members, log, metrics, NullLogger.Instance);
         gauges.Start();
         await Until.True(() => Gauge("consul.consul.members.servers") == 1, "the gauges are set");
         Assert.Equal(
@@ -145,7 +145,7 @@ public sealed class MeasuredPartsTests
         Assert.Equal(0, Gauge("consul.consul.members.clients"));
         Assert.Equal((2.0, 1.0), (Gauge("consul.state.nodes"), Gauge("consul.members.servers")));
         Assert.Equal((2.0, 0.0), (Gauge("consul.state.billable_service_instances"), Gauge("consul.state.peerings")));
-        Assert.Equal((52.0, 1073741824.0), (Gauge("consul.kvs.store.bytes", ""), Gauge("consul.kvs.store.limit_bytes", "")));
+        Assert.Equal((52.0, 1610612736.0), (Gauge("consul.kvs.store.bytes", ""), Gauge("consul.kvs.store.limit_bytes", "")));
         Assert.Equal(1, Gauge("consul.server.isLeader", ""));
         Assert.Equal(0, Gauge("consul.session_ttl.active", ""));
         Assert.Equal(0, Gauge("consul.rpc.queries_blocking", ""));
