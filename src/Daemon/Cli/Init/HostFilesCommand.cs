@@ -8,6 +8,23 @@ namespace Consul.Fast.Daemon.Cli.Init;
 /// <summary>Base class for the commands that write a configuration directory for each host that their flags name.</summary>
 internal abstract class HostFilesCommand : ClusterDirectoryCommand
 {
+    /// <summary>
+    /// One command, so that its check prevents every change: Consul would fail on the merged files. It does not wait for the agent, which
+    /// reports readiness only after it has joined another.
+    /// </summary>
+    private const string InstallCommand = """
+            sudo sh -ec '
+              if ! grep -qs "consul-fast init" /etc/consul.d/agent.hcl && [ "$(systemctl is-enabled consul-fast 2>&1)" != enabled ] &&
+                { cat /etc/consul.d/* || true; systemctl cat consul; } 2>&1 | grep -Eq "data_dir|config-dir.*consul[.]d"; then
+                echo "Another agent, such as Consul, uses /etc/consul.d. Migrate it, or remove it and its files." >&2; exit 1
+              fi
+              systemctl cat consul-fast > /dev/null 2>&1 || ./consul-fast systemd install
+              cp -r "$1/." /etc/consul.d/
+              chown -R "$(systemctl cat consul-fast | sed -n s/^User=//p | tail -1):" /etc/consul.d
+              systemctl enable --now --no-block consul-fast
+            ' sh
+        """;
+
     private readonly (HostRole Role, Flag<List<string>> Flag)[] _hosts;
     private readonly Flag<string> _dataDirectory;
     private readonly Flag<long> _days;
@@ -103,13 +120,9 @@ internal abstract class HostFilesCommand : ClusterDirectoryCommand
         }
         else
         {
-            output.WriteLine("Unless a host has the Debian package, copy this binary to it, and install the service:");
-            output.WriteLine("    sudo ./consul-fast systemd install");
-            output.WriteLine("Copy each directory to its host. There, install it and start the agent:");
-            output.WriteLine(ShellText.Command($"    sudo cp -r {hosts[0].Name}/. /etc/consul.d/"));
-            output.WriteLine("    sudo chown -R consul-fast: /etc/consul.d");
-            // The agent reports readiness only after it has joined another agent, so systemctl would wait on the first host.
-            output.WriteLine("    sudo systemctl enable --now --no-block consul-fast");
+            output.WriteLine("Copy each directory to its host, and also this binary unless the host has the Debian package.");
+            output.WriteLine("There, install them and start the agent. The last word is the directory:");
+            output.WriteLine($"{InstallCommand} {ShellText.Quote(hosts[0].Name)}");
         }
 
         output.WriteLine();
