@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Image;
 using Consul.Fast.Daemon.Text;
 
@@ -22,12 +23,16 @@ internal sealed class CommandDispatcher
         try
         {
             if (args is [DefaultCommand.Name, .. var flags])
-                args = [.. DefaultCommand.Resolve(context.GetVariables(ImageVariables.Prefix), context.Error.WriteLine), .. flags];
+            {
+                var environment = ConfigEnvironment.ForHost(context.GetVariables(ImageVariables.Prefix));
+                args = DefaultCommand.Resolve(environment, flags, context.Error.WriteLine);
+            }
+
             return await DispatchAsync(ProgramName.SkipInImage(args, context.Environment), context);
         }
         catch (Exception ex)
         {
-            // Either a bug or a closed output stream. Return an exit code instead of crashing with a core dump.
+            // A bug, a closed output stream or an unusable default command. Return an exit code instead of crashing with a core dump.
             return Fail(context, ex);
         }
     }

@@ -72,6 +72,9 @@ internal sealed record AgentConfig
     /// <summary>The variables and files that are ignored, such as <c>file /etc/consul.d/acl.conf</c>.</summary>
     public IReadOnlyList<string> IgnoredSources { get; init; } = [];
 
+    /// <summary>Why an agent must not start with these sources, or null. A running agent can still reload them.</summary>
+    public string? StartError { get; init; }
+
     /// <summary>Settings that changed in a reload but need a restart to take effect.</summary>
     public IReadOnlyList<string> WaitForRestart { get; init; } = [];
 

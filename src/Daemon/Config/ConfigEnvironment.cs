@@ -17,6 +17,12 @@ internal sealed record ConfigEnvironment(
     /// <summary>Returns whether a path outlives the container. Used only in an image.</summary>
     public Predicate<string> IsOnVolume { get; init; } = ContainerVolumes.Contain;
 
+    /// <summary>
+    /// Whether the command line starts with <c>consul agent</c>. HashiCorp's entry point adds its flags only to a plain <c>agent</c>.
+    /// </summary>
+    public bool IsRunAsConsul { get; init; } =
+        Environment.GetCommandLineArgs().Take(2).Any(static arg => Path.GetFileName(arg) == "consul");
+
     /// <summary>The live network interfaces, uncached even in a <see cref="Snapshot"/>. Used for templates in reloadable keys.</summary>
     public INetworkInterfaces CurrentInterfaces { get; } = Interfaces;
 

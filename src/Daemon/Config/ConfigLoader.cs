@@ -81,11 +81,11 @@ internal static class ConfigLoader
 
         string[] paths = [.. variables.ConfigFiles(), .. input.Files];
         List<string> skipped = [];
-        var image = new ImageVariables(environment.Variables);
+        var image = new ImageVariables(environment.Variables) { IsRunAsConsul = environment.IsRunAsConsul };
         (string Name, string Reason)[] ignored = [.. image.FindIgnored()];
         warnings.AddRange(ignored.Select(static each => $"{EnvironmentSource.Describe(each.Name)}: {each.Reason}"));
-        ConfigLayer[] files =
-            [.. image.IsImage ? new ImageFiles(image, warnings).Read(paths, format, Skip) : FileSource.Read(paths, format, Skip)];
+        var imageFiles = image.IsImage ? new ImageFiles(image, warnings) : null;
+        ConfigLayer[] files = [.. imageFiles?.Read(paths, format, Skip) ?? FileSource.Read(paths, format, Skip)];
         List<ConfigLayer> layers = Arrange(input, files, variableValues, variables.Hcl());
         bool hasDataDir = layers.Exists(static layer => layer.Sets("data_dir"));
         if (paths.Length > 0 && files.Length == 0 && !hasDataDir && !devMode && !input.DefinitionsOnly)
@@ -112,6 +112,7 @@ internal static class ConfigLoader
         IReadOnlyList<string> notYet = builder.NotYetEffective;
         config = config with
         {
+            StartError = new OmittedSettings(image, imageSettings, layers, config).FindError(imageFiles?.Omitted ?? []),
             WithoutEffect = [.. notYet, .. enterprise, .. builder.IgnoredKeys, .. UnusedInput.FindKeys(merged, layers)],
             IgnoredSources =
             [

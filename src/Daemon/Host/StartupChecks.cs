@@ -26,6 +26,7 @@ internal static class StartupChecks
     /// <exception cref="ConfigException">The agent cannot run with this configuration.</exception>
     public static void Check(AgentConfig config)
     {
+        if (config.StartError is { } obstacle) throw new ConfigException(obstacle);
         CheckDefaultPolicy(config.Acl);
         if (SystemLibraries.CheckOpenSsl() is { } missing) throw new ConfigException(missing);
         CheckProtocol(config.Node.Protocol);

@@ -21,6 +21,8 @@ internal sealed class ConfigSetup : INetworkInterfaces
 
     public Predicate<string> IsOnVolume { get; set; } = static _ => true;
 
+    public bool IsRunAsConsul { get; init; }
+
     public List<string> Files { get; } = [];
 
     public static InterfaceAddress Address(string name, string address, int prefix, bool isDefault = false) =>
@@ -34,7 +36,7 @@ internal sealed class ConfigSetup : INetworkInterfaces
         var set = new FlagSet();
         var agentFlags = new AgentFlags(set);
         Assert.True(set.TryParse(flags, out string error), error);
-        var environment = new ConfigEnvironment(Variables, this, () => HostName) { IsOnVolume = IsOnVolume };
+        var environment = new ConfigEnvironment(Variables, this, () => HostName) { IsOnVolume = IsOnVolume, IsRunAsConsul = IsRunAsConsul };
         return ConfigLoader.Load(agentFlags.ToInput() with { Files = [.. Files, .. agentFlags.ConfigFiles] }, environment);
     }
 

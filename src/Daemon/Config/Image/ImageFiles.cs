@@ -15,6 +15,9 @@ internal sealed class ImageFiles(ImageVariables variables, List<string> warnings
     private readonly string _realDirectory = RealPath.Resolve(variables.ConfigDirectory);
     private readonly string? _localConfig = variables.Find(ImageVariables.LocalConfig);
 
+    /// <summary>The configuration files of the directory that <see cref="Read"/> has not loaded.</summary>
+    public IReadOnlyList<string> Omitted { get; private set; } = [];
+
     /// <summary>Replaces <see cref="FileSource.Read"/> in an image. Adds no file twice, which would duplicate its list entries.</summary>
     /// <exception cref="ConfigException">A source cannot be read or is not a valid configuration.</exception>
     public List<ConfigLayer> Read(string[] paths, string format, Action<string> skip)
@@ -55,14 +58,14 @@ internal sealed class ImageFiles(ImageVariables variables, List<string> warnings
         HashSet<string> loaded = [.. named.Select(static layer => RealPath.Resolve(layer.FilePath))];
         try
         {
-            string[] omitted =
+            Omitted =
             [
                 .. Directory.EnumerateFiles(_directory)
                     .Where(file => Path.GetExtension(file) is ".json" or ".hcl" && !loaded.Contains(RealPath.Resolve(file)))
-                    .Select(static file => Path.GetFileName(file)).Order(StringComparer.Ordinal),
+                    .Order(StringComparer.Ordinal),
             ];
-            if (omitted.Length > 0)
-                warnings.Add($"\"consul agent\" loads only the files of {_directory} that it names, and not: {string.Join(", ", omitted)}");
+            string names = string.Join(", ", Omitted.Select(Path.GetFileName));
+            if (Omitted.Count > 0) warnings.Add($"\"consul agent\" loads only the files of {_directory} that it names, and not: {names}");
         }
         catch (Exception ex) when (GoErrors.IsFileError(ex))
         {

@@ -1,6 +1,7 @@
 using System.Net.NetworkInformation;
 using Consul.Fast.Daemon.Config.Sources;
 using Consul.Fast.Daemon.Config.Templates;
+using Consul.Fast.Daemon.Files;
 
 namespace Consul.Fast.Daemon.Config.Image;
 
@@ -11,6 +12,9 @@ internal sealed class ImageSettings(ImageVariables variables, ConfigEnvironment 
 
     private const string DevModeWarning = "dev mode stores nothing, not even on a volume. "
         + "To store data, give the container a command such as: agent -server -bootstrap-expect=1";
+
+    /// <summary>Whether <see cref="AppendTo"/> has found no source with a data directory, and has added the image's.</summary>
+    private bool _usesDefaultDirectory;
 
     /// <summary>The settings that <see cref="AppendTo"/> has overruled.</summary>
     public List<string> Ignored { get; } = [];
@@ -24,6 +28,11 @@ internal sealed class ImageSettings(ImageVariables variables, ConfigEnvironment 
         if (devMode) warnings.Add(DevModeWarning);
         else AppendDataDirectory(layers);
     }
+
+    /// <summary>Returns whether <see cref="AppendTo"/> would have selected another data directory with one more file.</summary>
+    public bool WouldMoveDataDirectory(ConfigLayer file) =>
+        _usesDefaultDirectory && file.Sets(DataDirKey) && !YieldsToVolume(file)
+        && RealPath.Resolve(GetDataDirectory(file)) != RealPath.Resolve(variables.DataDirectory);
 
     private static string GetDataDirectory(ConfigLayer layer) => (string)layer.Values[DataDirKey]!;
 
@@ -71,6 +80,7 @@ internal sealed class ImageSettings(ImageVariables variables, ConfigEnvironment 
     private void AppendDataDirectory(List<ConfigLayer> layers)
     {
         ConfigLayer? last = layers.FindLast(static layer => layer.Sets(DataDirKey));
+        _usesDefaultDirectory = last is null;
         // Images before 0.3.0 read only the sources that the operator names, so the other sources must not move that directory.
         ConfigLayer? named = layers.FindLast(static layer => layer.Sets(DataDirKey) && !layer.IsImplicit);
         ConfigLayer selected = named is not null && !YieldsToVolume(named) ? named

@@ -23,11 +23,8 @@ internal sealed class ImageVariables(IReadOnlyDictionary<string, string> variabl
 
     public bool IsImage => Find(EnvironmentSource.Image) is not null;
 
-    /// <summary>
-    /// Whether the command line starts with <c>consul agent</c>. HashiCorp's entry point adds its flags only to a plain <c>agent</c>.
-    /// </summary>
-    public bool IsRunAsConsul { get; init; } =
-        Environment.GetCommandLineArgs().Take(2).Any(static arg => Path.GetFileName(arg) == "consul");
+    /// <inheritdoc cref="ConfigEnvironment.IsRunAsConsul"/>
+    public bool IsRunAsConsul { get; init; }
 
     public bool SetsClientAddress => IsImage && (Find(Client) ?? Find(ClientInterface)) is not null;
 

@@ -21,10 +21,13 @@ internal sealed class EnvironmentSource(IReadOnlyDictionary<string, string> vari
     /// <summary>Set to <c>standard</c> or <c>helm</c> by the container images; not a configuration key.</summary>
     public const string Image = Prefix + "IMAGE";
 
+    /// <summary>Confirms that a container's command omits files of the image's directory; not a configuration key.</summary>
+    public const string AllowOmittedFiles = Prefix + "ALLOW_OMITTED_FILES";
+
     /// <summary>The variables for the flags that select sources instead of setting a key.</summary>
     private static readonly string[] s_selectors = Array.ConvertAll(["config-file", "config-dir", "config-format", "hcl", "dev"], Variable);
 
-    private static readonly string[] s_otherVariables = [ServiceAccountFolder, Image, CurrentPlatform.Variable];
+    private static readonly string[] s_otherVariables = [ServiceAccountFolder, Image, AllowOmittedFiles, CurrentPlatform.Variable];
 
     /// <summary>The first words of the variables of this project's tests and benchmarks, which their agents inherit.</summary>
     private static readonly string[] s_testWords = ["BINARY", "CHAOS", "COMPARE", "FAULT", "GUIDES", "PEER", "REQUIRE", "TEST"];
