@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Consul.Fast.Consensus.Core;
 using Consul.Fast.Net;
+using Consul.Fast.Net.Platform;
 using Consul.Fast.Net.Text;
 using Microsoft.Extensions.Logging;
 
@@ -45,8 +46,8 @@ public static class PeersRecovery
         string note = Path.Combine(directory, ExplanationFile);
         if (!File.Exists(note))
         {
-            Directory.CreateDirectory(directory);
-            File.WriteAllText(note, Explanation);
+            PlatformFiles.CreateDirectory(directory);
+            PlatformFiles.WriteAllText(note, Explanation);
             File.Delete(peers);
             return null;
         }

@@ -36,6 +36,7 @@ internal sealed class AtomicFile : IDisposable
         try
         {
             using var stream = new FileStream(temporary, options.WithMode(PlatformFiles.PrivateFile));
+            DataOwner.Apply(temporary);
             stream.Write(content);
             if (durable) DiskSync.SyncFile(stream);
         }

@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Config.Sources;
 using Consul.Fast.Daemon.Files;
 using Consul.Fast.Net;
 using Consul.Fast.Net.GoCompat;
@@ -22,6 +23,8 @@ internal static class DataDirectory
             bool isNew = !Directory.Exists(path);
             PlatformFiles.CreateDirectory(path, Mode);
             if (isNew) DiskSync.SyncParentDirectory(path);
+            // HashiCorp's image runs as the owner of the directory, and must be able to use the volume again.
+            if (Environment.GetEnvironmentVariable(EnvironmentSource.Image) is { Length: > 0 }) DataOwner.Select(path);
             string probe = Path.Combine(path, $".write-{Environment.ProcessId}.tmp");
             File.WriteAllBytes(probe, []);
             File.Delete(probe);

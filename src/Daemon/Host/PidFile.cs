@@ -1,6 +1,7 @@
 using System.Globalization;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Net.Platform;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Host;
@@ -20,7 +21,7 @@ internal sealed class PidFile : IDisposable
         if (path.Length == 0) return;
         try
         {
-            File.WriteAllText(path, Environment.ProcessId.ToString(CultureInfo.InvariantCulture));
+            PlatformFiles.WriteAllText(path, Environment.ProcessId.ToString(CultureInfo.InvariantCulture));
         }
         catch (Exception e) when (GoErrors.IsFileError(e))
         {

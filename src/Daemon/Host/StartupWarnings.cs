@@ -23,6 +23,7 @@ internal static class StartupWarnings
 
     public static void LogForHost(AgentConfig config, ILogger logger)
     {
+        DataOwner.WarnOnce(logger.ConfigWarning);
         if (!config.Server.Enabled) return;
         OpenFiles.OfProcess.WarnWhenFew(logger);
         if (!CurrentPlatform.IsTestedForServers) ProcessLog.UntestedPlatform(logger, CurrentPlatform.SystemName);

@@ -5,6 +5,7 @@ using Consul.Fast.Daemon.Json;
 using Consul.Fast.Gossip.Wire.Security;
 using Consul.Fast.Net;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Net.Platform;
 using Consul.Fast.Net.Tasks;
 using Consul.Fast.Net.Text;
 using Microsoft.Extensions.Logging;
@@ -31,7 +32,7 @@ internal sealed class KeyringFile(string path, ILogger logger, TimeProvider time
     /// <exception cref="IOException">The file cannot be written.</exception>
     public static void Create(string path, GossipKey key)
     {
-        Directory.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
+        PlatformFiles.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
         AtomicFile.Write(path, Format([key], default), durable: true);
     }
 

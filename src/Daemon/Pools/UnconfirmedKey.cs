@@ -6,6 +6,7 @@ using Consul.Fast.Daemon.Files;
 using Consul.Fast.Gossip.Wire.Security;
 using Consul.Fast.Net;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Net.Platform;
 using Consul.Fast.Net.Text;
 using Microsoft.Extensions.Logging;
 
@@ -43,7 +44,7 @@ internal sealed class UnconfirmedKey(AgentConfig config, ILogger logger)
             logger.UnconfirmedKeyReplaced();
         }
 
-        Directory.CreateDirectory(Path.GetDirectoryName(_path)!);
+        PlatformFiles.CreateDirectory(Path.GetDirectoryName(_path)!);
         AtomicFile.Write(_path, Encoding.ASCII.GetBytes(Hash(configured)), durable: true);
     }
 

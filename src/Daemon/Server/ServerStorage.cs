@@ -1,6 +1,7 @@
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Compatibility;
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Net.Platform;
 using Consul.Fast.Storage.Import;
 using Consul.Fast.Storage.Log;
 using Consul.Fast.Storage.Snapshots;
@@ -77,7 +78,7 @@ internal sealed class ServerStorage : IDisposable
     {
         if (!IsOnDisk(config)) return new ServerStorage(new MemoryRaftLog(), new MemorySnapshotStore(time), null, null);
         string directory = RaftDirectory(config);
-        Directory.CreateDirectory(directory);
+        PlatformFiles.CreateDirectory(directory);
         DataDirectoryLock held = DataDirectoryLock.Acquire(config.Node.DataDir);
         try
         {

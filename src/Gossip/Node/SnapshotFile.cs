@@ -25,10 +25,11 @@ internal sealed class SnapshotFile : IDisposable
     {
         try
         {
-            if (Path.GetDirectoryName(Path.GetFullPath(path)) is { } folder) Directory.CreateDirectory(folder);
+            if (Path.GetDirectoryName(Path.GetFullPath(path)) is { } folder) PlatformFiles.CreateDirectory(folder);
             var stream = new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.Read);
             try
             {
+                DataOwner.Apply(path);
                 stream.SetLength(EndOfLines(stream));
                 stream.Position = 0;
                 using StreamReader reader = new(stream, Encoding.UTF8, detectEncodingFromByteOrderMarks: false, leaveOpen: true);
@@ -68,6 +69,7 @@ internal sealed class SnapshotFile : IDisposable
         var stream = new FileStream(fresh, FileMode.Create, FileAccess.ReadWrite, FileShare.Read | FileShare.Delete);
         try
         {
+            DataOwner.Apply(fresh);
             stream.Write(Encoding.UTF8.GetBytes(lines));
             DiskSync.SyncFile(stream);
             if (PlatformFiles.CanReplaceOpenFiles) File.Move(fresh, _path, overwrite: true);

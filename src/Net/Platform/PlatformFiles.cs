@@ -23,8 +23,24 @@ public static class PlatformFiles
         return options;
     }
 
-    public static DirectoryInfo CreateDirectory(string path, UnixFileMode mode) =>
-        OperatingSystem.IsWindows() ? Directory.CreateDirectory(path) : Directory.CreateDirectory(path, mode);
+    /// <summary>Creates a directory and its missing parents. In the data directory, they get the <see cref="DataOwner"/>.</summary>
+    /// <param name="mode">Null for the default mode.</param>
+    public static DirectoryInfo CreateDirectory(string path, UnixFileMode? mode = null)
+    {
+        string[] missing = DataOwner.FindMissingDirectories(path);
+        DirectoryInfo directory = OperatingSystem.IsWindows() || mode is null
+            ? Directory.CreateDirectory(path) : Directory.CreateDirectory(path, mode.Value);
+        foreach (string created in missing) DataOwner.Apply(created);
+        return directory;
+    }
+
+    /// <summary>Creates or overwrites a file. In the data directory, it gets the <see cref="DataOwner"/>.</summary>
+    public static void WriteAllText(string path, string text)
+    {
+        using var file = new StreamWriter(path);
+        DataOwner.Apply(path);
+        file.Write(text);
+    }
 
     public static void MakePrivate(SafeFileHandle file)
     {

@@ -55,6 +55,7 @@ internal sealed class DiskIo : IDiskIo
         var handle = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, Sharing);
         try
         {
+            DataOwner.Apply(path);
             PlatformFiles.MakePrivate(handle);
             CurrentPlatform.Files.Reserve(handle, path, size);
             DiskSync.SyncFile(handle, path);

@@ -11,12 +11,7 @@ public sealed class WriteBackFile(string path) : IDisposable
 {
     private const int Portion = 1 << 20;
 
-    private readonly FileStream _file = new(path, new FileStreamOptions
-    {
-        Mode = FileMode.OpenOrCreate,
-        Access = FileAccess.Write,
-        BufferSize = 0,
-    }.WithMode(PlatformFiles.PrivateFile));
+    private readonly FileStream _file = Open(path);
 
     private int _unsent;
 
@@ -40,4 +35,12 @@ public sealed class WriteBackFile(string path) : IDisposable
     }
 
     public void Dispose() => _file.Dispose();
+
+    private static FileStream Open(string path)
+    {
+        var options = new FileStreamOptions { Mode = FileMode.OpenOrCreate, Access = FileAccess.Write, BufferSize = 0 };
+        var file = new FileStream(path, options.WithMode(PlatformFiles.PrivateFile));
+        DataOwner.Apply(path);
+        return file;
+    }
 }

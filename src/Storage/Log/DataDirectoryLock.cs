@@ -19,7 +19,7 @@ public sealed class DataDirectoryLock : IDisposable
     /// <exception cref="DataDirectoryInUseException">Another process holds the lock.</exception>
     public static DataDirectoryLock Acquire(string directory)
     {
-        Directory.CreateDirectory(directory);
+        PlatformFiles.CreateDirectory(directory);
         return CurrentPlatform.Files.TryLock(Path.Combine(directory, "lock"), out string holder) is { } file
             ? new DataDirectoryLock(file)
             : throw new DataDirectoryInUseException(

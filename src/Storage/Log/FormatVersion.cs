@@ -95,6 +95,7 @@ public static class FormatVersion
         var temporary = path + ".tmp";
         using (var file = new FileStream(temporary, FileMode.Create, FileAccess.Write))
         {
+            DataOwner.Apply(temporary);
             file.Write(Encoding.ASCII.GetBytes(text + "\n"));
             DiskSync.SyncFile(file);
         }

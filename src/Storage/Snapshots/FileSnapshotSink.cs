@@ -40,6 +40,7 @@ internal sealed class FileSnapshotSink(FileSnapshotStore store, string path, Sna
             Mode = FileMode.CreateNew,
             Access = FileAccess.Write,
         }.WithMode(PlatformFiles.PrivateFile));
+        DataOwner.Apply(file.Name);
         file.Write(SnapshotMetaJson.EncodeStored(complete, format));
         DiskSync.SyncFile(file);
     }

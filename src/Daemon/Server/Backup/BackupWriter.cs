@@ -1,6 +1,7 @@
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Net;
+using Consul.Fast.Net.Platform;
 using Consul.Fast.Storage.Files;
 using Consul.Fast.Storage.Inspection;
 using Consul.Fast.Storage.Snapshots;
@@ -60,7 +61,7 @@ internal sealed class BackupWriter(ISnapshots snapshots, string temporaryDirecto
 
     private async Task WriteAsync(Stream archive, string path, CancellationToken stop)
     {
-        await _disk.RunAsync(() => Directory.CreateDirectory(Path.GetDirectoryName(path)!));
+        await _disk.RunAsync(() => PlatformFiles.CreateDirectory(Path.GetDirectoryName(path)!));
         using WriteBackFile file = await _disk.RunAsync(() => new WriteBackFile(path));
         byte[] buffer = new byte[64 << 10];
         while (await archive.ReadAsync(buffer, stop) is > 0 and int count)

@@ -63,6 +63,8 @@ internal sealed class FileLogOutput : ILogOutput
             {
                 if (_file is null || IsFull(0) || _time.GetElapsedTime(_created) >= _rotateDuration) Reopen();
                 int taken = Join(lines[done..]);
+                // The first file is opened before the data directory is known.
+                if (_written == 0) DataOwner.Apply(_file!.Name);
                 // Overwrite any partial write left by a full disk.
                 _file!.Position = _written;
                 _file.Write(_joined.WrittenSpan);
@@ -100,7 +102,7 @@ internal sealed class FileLogOutput : ILogOutput
     /// </summary>
     private void Reopen()
     {
-        Directory.CreateDirectory(_names.Folder);
+        PlatformFiles.CreateDirectory(_names.Folder);
         Open();
     }
 

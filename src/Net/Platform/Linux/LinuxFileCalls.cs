@@ -69,11 +69,18 @@ internal sealed partial class LinuxFileCalls : IFileCalls
     /// <summary>Requests a write lease, which is granted only to a file's sole user.</summary>
     public bool? HasOtherUser(SafeFileHandle file)
     {
-        const int SetSignal = 10, SetLease = 1024, IgnoredSignal = 23, Exclusive = 1, Unlocked = 2;
-        // Opening a leased file signals the lease holder, and the default signal terminates the process.
-        if (Control(file, SetSignal, IgnoredSignal) == 0 && Control(file, SetLease, Exclusive) == 0
-            && Control(file, SetLease, Unlocked) == 0) return false;
-        return Marshal.GetLastPInvokeError() == ErrorBusy ? true : null;
+        int error = RequestLease(file);
+        try
+        {
+            // Only a file's owner gets a lease, because containers lack the capability LEASE.
+            if (error == ErrorAccessDenied && DataOwner.IsEnabled) error = LinuxFileOwner.RunAsOwner(file, RequestLease);
+        }
+        catch (IOException ex)
+        {
+            DataOwner.Warn($"cannot check whether a file of the data directory is in use: {ex.Message}");
+        }
+
+        return error switch { 0 => false, ErrorBusy => true, _ => null };
     }
 
     /// <summary>The locked file holds the process ID.</summary>
@@ -91,6 +98,7 @@ internal sealed partial class LinuxFileCalls : IFileCalls
         }
 
         holder = "";
+        DataOwner.Apply(path);
         RandomAccess.SetLength(file, 0);
         RandomAccess.Write(file, Encoding.ASCII.GetBytes(Environment.ProcessId.ToString(CultureInfo.InvariantCulture)), 0);
         return file;
@@ -110,6 +118,15 @@ internal sealed partial class LinuxFileCalls : IFileCalls
     {
         if (SetOwner(path, Resolve(user, "/etc/passwd", "user"), Resolve(group, "/etc/group", "group")) != 0)
             throw LastError($"chown {path}");
+    }
+
+    /// <returns>The error number, or 0.</returns>
+    private static int RequestLease(SafeFileHandle file)
+    {
+        const int SetSignal = 10, SetLease = 1024, IgnoredSignal = 23, Exclusive = 1, Unlocked = 2;
+        // Opening a leased file signals the lease holder, and the default signal terminates the process.
+        return Control(file, SetSignal, IgnoredSignal) == 0 && Control(file, SetLease, Exclusive) == 0
+            && Control(file, SetLease, Unlocked) == 0 ? 0 : Marshal.GetLastPInvokeError();
     }
 
     private static uint Resolve(string name, string database, string kind)
