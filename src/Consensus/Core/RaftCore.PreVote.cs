@@ -6,10 +6,16 @@ namespace Consul.Fast.Consensus.Core;
 /// </summary>
 internal sealed partial class RaftCore
 {
+    private static readonly TimeSpan s_earlyCampaignDelay = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan s_earlyPreVoteInterval = TimeSpan.FromMilliseconds(150);
+
     private readonly HashSet<string> _preVotes = [];
     private ulong _preVoteTerm;
     private bool _firstPreVote;
     private string _lastLeader = "";
+
+    /// <summary>Until this time, pre-votes are retried at the short interval of <see cref="RaftCoreSettings.CampaignsEarly"/>.</summary>
+    private TimeSpan _earlyUntil;
 
     public void OnPreVoteRequest(TimeSpan now, PreVoteRequest request, object token)
     {
@@ -43,6 +49,7 @@ internal sealed partial class RaftCore
         _preVotes.Clear();
         _preVotes.Add(_settings.ServerId);
         _timer = now + _random.Spread(_settings.Timings.Heartbeat / 4);
+        if (now < _earlyUntil) AdvanceTimerTo(now + s_earlyPreVoteInterval);
         PreVoteRequest request = new(_preVoteTerm, _settings.ServerAddress, LastIndex, LastTerm);
         foreach (RaftServer server in Latest.Configuration.Servers)
         {
@@ -52,6 +59,18 @@ internal sealed partial class RaftCore
     }
 
     private void EndPreVote() => _preVoteTerm = 0;
+
+    /// <summary>The other voters are about to start. If they take longer than a heartbeat timeout, the usual interval applies.</summary>
+    private void ArmEarlyCampaign(TimeSpan now)
+    {
+        _earlyUntil = now + _settings.Timings.Heartbeat;
+        AdvanceTimerTo(now + s_earlyCampaignDelay);
+    }
+
+    private void AdvanceTimerTo(TimeSpan deadline)
+    {
+        if (deadline < _timer) _timer = deadline;
+    }
 
     /// <summary>Returns whether the candidate would get this server's vote. Has no side effects.</summary>
     private bool WouldVote(TimeSpan now, PreVoteRequest request)

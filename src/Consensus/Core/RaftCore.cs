@@ -122,6 +122,7 @@ internal sealed partial class RaftCore
         OnConfigurationChanged();
         ArmFollowerTimer(now);
         if (IsSoleVoter) Campaign(now, transfer: false);
+        else if (_settings.CampaignsEarly) ArmEarlyCampaign(now);
     }
 
     public void OnTick(TimeSpan now)

@@ -20,6 +20,11 @@ internal sealed record RaftCoreSettings(
     /// <inheritdoc cref="RaftOptions.IsReadReplica"/>
     public bool IsReadReplica { get; init; }
 
+    /// <summary>
+    /// Whether this server skips its first heartbeat timeout, because no other server has a log with which it could be the leader.
+    /// </summary>
+    public bool CampaignsEarly { get; init; }
+
     /// <inheritdoc cref="RaftOptions.MaxCachedBytes"/>
     public long MaxCachedBytes { get; init; } = DefaultCachedBytes;
 }

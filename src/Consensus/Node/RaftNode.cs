@@ -144,9 +144,10 @@ public sealed class RaftNode : IConsensus, IAsyncDisposable
 
     /// <summary>Recovers the state from the stores and starts Raft. A sole voter becomes the leader shortly afterwards.</summary>
     /// <param name="bootstrap">The initial configuration. Ignored if the server already has state.</param>
+    /// <param name="campaignsEarly">See <see cref="RaftCoreSettings.CampaignsEarly"/>.</param>
     /// <exception cref="InvalidDataException">The data on disk is corrupt; the message names the affected part.</exception>
     /// <exception cref="IOException">The initial configuration could not be written.</exception>
-    public async Task StartAsync(ClusterConfiguration? bootstrap = null)
+    public async Task StartAsync(ClusterConfiguration? bootstrap = null, bool campaignsEarly = false)
     {
         RecoveredState state = await _files.RunAsync(RecoverAsync).Unwrap().ConfigureAwait(false);
         _apply.SetPosition(state.SnapshotIndex, state.SnapshotTerm, state.SnapshotConfiguration);
@@ -154,7 +155,7 @@ public sealed class RaftNode : IConsensus, IAsyncDisposable
         RaftCoreSettings settings = new(
             _options.ServerId, _options.ServerAddress, _options.Timings, _options.MaxAppendEntries, _options.Seed, _epoch.UtcDateTime);
         settings = settings with { IsReadReplica = _options.IsReadReplica, MaxCachedBytes = _options.MaxCachedBytes };
-        RaftCore core = new(settings, state, output);
+        RaftCore core = new(settings with { CampaignsEarly = campaignsEarly }, state, output);
         _writer = new LogWriter(_log, _metrics, _time, _logger, settled => _loop!.PostInline(settled));
         _installer = new SnapshotInstaller(_apply, _snapshots, _snapshotLock, _metrics, _logger, installed => _loop!.Post(installed));
         RaftLoopParts parts = new(_writer, _apply, _installer, _transport, _notifier, _statusPublisher, _time, _metrics, _logger, OnFailed);

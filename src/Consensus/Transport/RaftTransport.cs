@@ -37,6 +37,7 @@ public sealed class RaftTransport : IRaftTransport, IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(connection);
         Log.RaftConnectionAccepted(_settings.Logger, connection.RemoteEndPoint);
+        if (_settings.IsStartPostponed()) return;
         Task started = _started.Task.WaitAsync(_settings.Timeout, _settings.Timers.Time, stopping);
         await started.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!started.IsCompletedSuccessfully || await _started.Task.ConfigureAwait(false) is not { } inbox) return;

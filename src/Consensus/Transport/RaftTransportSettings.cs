@@ -28,6 +28,12 @@ public sealed record RaftTransportSettings
 
     public IRaftPeerPolicy Peers { get; init; } = new OpenPeerPolicy();
 
+    /// <summary>
+    /// Returns whether the node's start is postponed indefinitely. Incoming connections are then closed instead of waiting for the node,
+    /// because a Consul server does not exit until its open requests have timed out. Called from any thread; must not block.
+    /// </summary>
+    public Func<bool> IsStartPostponed { get; init; } = static () => false;
+
     public required TimerWheel Timers { get; init; }
 
     public required ILogger Logger { get; init; }

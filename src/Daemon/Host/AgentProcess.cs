@@ -286,6 +286,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         _role.Subscribe(_pools);
         if (_role is ClientNode client) client.Finder.ServerUp += _local.Agent.Syncer.TriggerFull;
         (_role as ServerNode)?.OnLeaderFound(_local.Agent.Syncer.TriggerFullFromLeader);
+        if (_trust is not null) Server?.OnLeaderFound(_trust.OnLeaderFound);
         _pools.LanEvents.MemberChanged += _poolMetrics.OnMemberEvent;
         _pools.WanEvents.MemberChanged += _poolMetrics.OnMemberEvent;
         _pools.LanEvents.UserEventFired += _poolMetrics.OnUserEvent;

@@ -105,6 +105,9 @@ internal sealed class QueryLoop(BackoffPolicy backoff, TimeProvider time, Cancel
     public void Delay(TimeSpan delay) =>
         (_delay, _skipped) = (delay, delay > TimeSpan.Zero ? new(TaskCreationOptions.RunContinuationsAsynchronously) : null);
 
-    /// <summary>Ends the current delay. Another thread may call this, under a lock that also guards <see cref="Delay"/>.</summary>
+    /// <summary>
+    /// Ends the current delay. Another thread may call this. Unless a lock also guards <see cref="Delay"/>, that call may miss a delay
+    /// that is just beginning.
+    /// </summary>
     public void SkipDelay() => _skipped?.TrySetResult();
 }

@@ -424,7 +424,10 @@ internal sealed class ServerNode : IAgentRole
         (ServerContext server, ServerNetwork network) = (rpc.Server, rpc.Server.Network);
         var grpc = new GrpcServer(
             server.Config, server.Store, rpc.Gate.AwaitStaleAsync, network.Datacenters, network.Tcp, server.Tokens, server.Agent.Timers,
-            server.Metrics, server.CreateLogger("agent.server.rpc"), routes.Requests);
+            server.Metrics, server.CreateLogger("agent.server.rpc"), routes.Requests)
+        {
+            ClosesConnections = () => server.Raft.Fence.IsWaitingForImport,
+        };
         new AgentGrpcService(routes.Others, rpc.Queries, server.Tokens).AddTo(grpc.Internal);
         new LoginGrpcService(routes.Others, server.Datacenter).AddTo(grpc.Host.Public);
         new DiscoveryGrpcService(server, new ReadyServers(server, network.Servers), new GrpcCallers(server, rpc.Gate), routes.Requests)

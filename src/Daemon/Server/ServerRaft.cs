@@ -46,6 +46,7 @@ internal sealed record ServerRaft(
             Datacenter = config.Node.Datacenter,
             GetAddress = network.Servers.GetAddress,
             Peers = peers,
+            IsStartPostponed = () => fence.IsWaitingForImport,
             Timers = agent.Timers,
             Logger = logger,
             Metrics = agent.Metrics,

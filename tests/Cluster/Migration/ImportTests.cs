@@ -1,4 +1,6 @@
 using System.Net;
+using Consul.Fast.Cluster.Tests.Certificates;
+using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Cluster.Tests;
 
@@ -39,6 +41,67 @@ public sealed class ImportTests
         await reads;
         await AssertImportedAsync(cluster, servers);
         Assert.Equal(2, servers.Count(static server => server.Log.Contains("joining the cluster that imported", StringComparison.Ordinal)));
+    });
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    public Task Importer_does_not_wait_for_its_election_timeout(int first) => RunAsync(async (cluster, servers) =>
+    {
+        foreach (ClusterAgent server in servers) server.Flags.Add("-hcl=performance { raft_multiplier = 10 }");
+        await servers[first].StartAsync();
+        await cluster.Delay(TimeSpan.FromSeconds(15));
+        foreach (ClusterAgent server in servers.Except([servers[first]])) await server.StartAsync();
+        TimeSpan before = cluster.Elapsed;
+        await cluster.PutAsync(servers[first], "later", "1");
+        Assert.InRange(cluster.Elapsed - before, TimeSpan.Zero, TimeSpan.FromSeconds(2));
+    });
+
+    [Theory]
+    [InlineData(ProtocolMode.Raft)]
+    [InlineData(ProtocolMode.Grpc)]
+    public Task Connections_are_closed_only_while_the_import_waits(ProtocolMode mode) => RunAsync(async (cluster, servers) =>
+    {
+        await servers[0].StartAsync();
+        Assert.True(await IsClosedAsync());
+        foreach (ClusterAgent server in servers[1..]) await server.StartAsync();
+        await AssertImportedAsync(cluster, servers);
+        Assert.False(await IsClosedAsync());
+
+        async Task<bool> IsClosedAsync()
+        {
+            await using Stream connection = await servers[0].ConnectAsync(8300, CancellationToken.None);
+            await connection.WriteAsync(new[] { (byte)mode });
+            using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(1), cluster.Time);
+            Exception? error = await Record.ExceptionAsync(() => connection.CopyToAsync(Stream.Null, limit.Token));
+            return error is not OperationCanceledException;
+        }
+    });
+
+    /// <summary>The start times vary, because a waiting server queries the CA roots once a second.</summary>
+    [Theory]
+    [InlineData(0)]
+    [InlineData(350)]
+    [InlineData(700)]
+    public Task Auto_encrypt_client_is_accepted_as_soon_as_there_is_a_leader(int milliseconds) => RunAsync(async (cluster, servers) =>
+    {
+        using var ca = new OperatorCa(cluster, "admin");
+        foreach (ClusterAgent server in servers)
+        {
+            await cluster.Delay(TimeSpan.FromMilliseconds(milliseconds));
+            ca.Configure(server);
+            server.Flags.Add("-hcl=auto_encrypt { allow_tls = true }");
+            await server.StartAsync();
+        }
+
+        foreach (ClusterAgent server in servers) await ReadUntilServedAsync(cluster, server);
+        ClusterAgent client = cluster.Add(
+            "c1", IPAddress.Parse("10.0.0.9"), $"-retry-join={servers[0].Address}",
+            $"-hcl=auto_encrypt {{ tls = true }} ca_file = \"{ca.CaFile}\"");
+        await client.StartAsync();
+        await cluster.PutAsync(client, "later", "1");
+        Assert.All(servers, static server => Assert.DoesNotContain("TLS handshake failed", server.Log, StringComparison.Ordinal));
     });
 
     [Theory]

@@ -19,6 +19,33 @@ public class PreVoteTests
     }
 
     [Fact]
+    public void An_early_campaign_retries_quickly_for_one_heartbeat_timeout()
+    {
+        CoreFixture fixture = new(CoreFixture.Holding(Three, 1), campaignsEarly: true);
+        for (int round = 0; round < 7; round++)
+        {
+            fixture.Elapse(TimeSpan.FromMilliseconds(round == 0 ? 99 : 149));
+            Assert.Equal(2 * round, fixture.Sent.Count);
+            fixture.Elapse(TimeSpan.FromMilliseconds(1));
+            Assert.Equal(2 * (round + 1), fixture.Sent.Count);
+        }
+
+        fixture.Sent.Clear();
+        fixture.Elapse(TimeSpan.FromSeconds(60));
+        Assert.InRange(fixture.Sent.Count, 2 * 60, 2 * 60 * 4);
+        Assert.Empty(fixture.HardStates);
+    }
+
+    [Fact]
+    public void An_early_campaign_yields_to_a_leader()
+    {
+        CoreFixture fixture = new(CoreFixture.Holding(Three, 1), campaignsEarly: true);
+        fixture.Append(CoreFixture.Heartbeat(1));
+        fixture.Elapse(CoreFixture.Timings.Heartbeat - TimeSpan.FromMilliseconds(1));
+        Assert.Empty(fixture.Sent);
+    }
+
+    [Fact]
     public void Denials_and_responses_to_older_pre_votes_do_not_count()
     {
         CoreFixture fixture = new(CoreFixture.Holding(Three, 1));

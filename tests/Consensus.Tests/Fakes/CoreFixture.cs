@@ -13,10 +13,14 @@ internal sealed class CoreFixture
     private readonly RaftOutput _output = new();
     private readonly Queue<(long Id, int Generation)> _writes = new();
 
-    public CoreFixture(RecoveredState? state = null, string id = "a", bool isReadReplica = false)
+    public CoreFixture(RecoveredState? state = null, string id = "a", bool isReadReplica = false, bool campaignsEarly = false)
     {
         Core = new RaftCore(
-            new RaftCoreSettings(id, Address(id), Timings, MaxAppendEntries: 4, Seed: 1, DateTime.UnixEpoch) { IsReadReplica = isReadReplica },
+            new RaftCoreSettings(id, Address(id), Timings, MaxAppendEntries: 4, Seed: 1, DateTime.UnixEpoch)
+            {
+                IsReadReplica = isReadReplica,
+                CampaignsEarly = campaignsEarly,
+            },
             state ?? RecoveredState.Empty, _output);
         Step((core, now) => core.Start(now));
     }

@@ -15,14 +15,18 @@ internal sealed class CaRootsWatcher(AgentCache cache, AgentTls tls, TimeProvide
     private static readonly BackoffPolicy s_backoff = BackoffPolicy.Constant(TimeSpan.FromSeconds(1));
 
     private readonly BackgroundTask _task = new("CA roots watch", time, logger);
+    private volatile QueryLoop? _loop;
 
     public void Start() => _task.Start([FollowAsync]);
+
+    /// <summary>Retries a failed query without its delay, during which the server would reject every agent. Does not block.</summary>
+    public void OnLeaderFound() => _loop?.SkipDelay();
 
     public ValueTask DisposeAsync() => _task.StopAsync();
 
     private Task FollowAsync(CancellationToken stopping)
     {
-        var loop = new QueryLoop(s_backoff, time, stopping);
+        QueryLoop loop = _loop = new QueryLoop(s_backoff, time, stopping);
         // Failures are not logged, because they are expected until the CA is initialized.
         return loop.FollowAsync(
             index => cache.RootsAsync(new() { MinQueryIndex = index, Cancellation = stopping }), TrustAsync, static _ => { });

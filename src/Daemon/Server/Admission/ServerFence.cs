@@ -15,7 +15,7 @@ internal sealed class ServerFence
     private readonly string _raftDirectory;
     private string? _establishedServer;
     private string? _absence;
-    private string? _importWait;
+    private volatile string? _importWait;
     private volatile string? _reason;
 
     /// <param name="raftDirectory">See <see cref="ServerStorage.DirectoryName"/>.</param>
@@ -35,6 +35,9 @@ internal sealed class ServerFence
     /// agents of any version retry on another server.
     /// </summary>
     public string? Reason => _reason;
+
+    /// <summary>Whether <see cref="SetImportWait"/> has fenced this server, whose Raft node has therefore not started.</summary>
+    public bool IsWaitingForImport => _importWait is not null;
 
     /// <summary>Fences this server because it bootstrapped alone beside an established cluster.</summary>
     /// <param name="server">A server of that cluster; null once none is alive.</param>

@@ -48,9 +48,15 @@ internal sealed class GrpcServer : IDisposable
     /// <summary>The number of services that have subscribers.</summary>
     public int Services => _subscribe.Services;
 
+    /// <summary>
+    /// Returns whether new connections are closed. Agents of Consul 1.10 to 1.14 stay on a server that rejects their subscriptions, and
+    /// move to another one only if the connection fails.
+    /// </summary>
+    public Func<bool> ClosesConnections { get; init; } = static () => false;
+
     /// <summary>Serves a connection of the RPC port until it closes.</summary>
-    public Task ServeAsync(TcpConnection connection) =>
-        Host.ServeAsync(connection, Internal, StreamsMax, rejectsSubscribers: !_isEnabled, isBulk: true);
+    public Task ServeAsync(TcpConnection connection) => ClosesConnections()
+        ? Task.CompletedTask : Host.ServeAsync(connection, Internal, StreamsMax, rejectsSubscribers: !_isEnabled, isBulk: true);
 
     public void Dispose() => _others.Dispose();
 }

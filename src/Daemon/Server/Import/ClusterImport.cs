@@ -26,6 +26,7 @@ internal sealed class ClusterImport(ServerContext server) : IAsyncDisposable
     private Action<ImportTag> _announce = static _ => { };
     private ImportAgreement? _agreement;
     private volatile bool _hasJoined;
+    private bool _isImporter;
 
     /// <summary>The local replay, while this server may still import it.</summary>
     private ConsulImport? _replay;
@@ -107,7 +108,8 @@ internal sealed class ClusterImport(ServerContext server) : IAsyncDisposable
         }
 
         server.Raft.Fence.SetImportWait(null);
-        await server.Raft.Node.StartAsync(null);
+        // The cluster is down until the election, which only the importer can win.
+        await server.Raft.Node.StartAsync(bootstrap: null, campaignsEarly: _isImporter);
     }
 
     private async Task<Func<Task<ConsulPosition>>> AgreeAsync(ImportAgreement agreement, CancellationToken stop)
@@ -121,6 +123,7 @@ internal sealed class ClusterImport(ServerContext server) : IAsyncDisposable
             switch (agreement.Decide(peers))
             {
                 case ImportStep.Import:
+                    _isImporter = true;
                     ServerTags[] present = [.. others.Where(static other => other.Peer.IsWaiting).Select(static other => other.Tags)];
                     return () => ImportAsync(_replay!, present);
                 case ImportStep.Follow follow:
