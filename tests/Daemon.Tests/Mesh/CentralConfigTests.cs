@@ -62,6 +62,43 @@ public sealed class CentralConfigTests : IAsyncLifetime
         }
     }
 
+    [Theory]
+    [InlineData("", "", "/* local, /api local, east/db local, west/db none")]
+    [InlineData("remote", "", "/* remote, /api remote, east/db remote, west/db none")]
+    [InlineData("", "remote", "/* remote, /api remote, east/db remote, west/db none")]
+    [InlineData("remote", "local", "/* local, /api local, east/db local, west/db none")]
+    public async Task Consul_agent_gets_the_gateway_mode_in_every_upstream(string defaults, string own, string expected)
+    {
+        await WriteAsync("/v1/config", """{"Kind":"proxy-defaults","Name":"global","MeshGateway":{"Mode":"local"}}""");
+        string block = defaults == "" ? "null" : $$"""{"MeshGateway":{"Mode":"{{defaults}}"} }""";
+        await WriteAsync("/v1/config", $$"""
+            {"Kind":"service-defaults","Name":"web",
+            "UpstreamConfig":{"Defaults":{{block}},"Overrides":[{"Name":"db","Peer":"west","MeshGateway":{"Mode":"none"} }]} }
+            """);
+        ServiceConfigResponse response = await ResolveAsync(new ServiceConfigRequest
+        {
+            MeshGateway = new MeshGatewayConfig(own),
+            UpstreamServiceNames = new([new(new ServiceName("api"), ""), new(new ServiceName("db"), "east")]),
+        });
+
+        Assert.Equal(expected, string.Join(", ", response.UpstreamConfigs!.List!.Select(static one =>
+            $"{one.Upstream.Peer}/{one.Upstream.ServiceName.Name} {((FreeMap)Assert.Single(one.Config!.Pairs).Value!).Pairs[0].Value}")));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("east")]
+    public async Task Own_agent_gets_the_central_gateway_mode_only_once(string peer)
+    {
+        await WriteAsync("/v1/config", """{"Kind":"service-defaults","Name":"web","MeshGateway":{"Mode":"local"}}""");
+        var proxy = new ServiceProxy { Mode = "transparent", Upstreams = [new() { DestinationName = "api", DestinationPeer = peer }] };
+        ServiceConfigResponse response =
+            await ResolveAsync(SettingsMerge.QueryFor(new NodeService { Kind = ServiceKinds.ConnectProxy, Proxy = proxy })!);
+
+        Assert.Equal("local", response.MeshGateway.Mode);
+        Assert.Empty(UpstreamFormats.ReadAll(response));
+    }
+
     [Fact]
     public async Task Older_agent_gets_no_settings_of_a_peer()
     {

@@ -11,6 +11,12 @@ public sealed record ServiceSettingsQuery(string Service, string Mode, string Me
 {
     /// <summary>The upstreams that are services of cluster peers.</summary>
     public IReadOnlyCollection<(string Peer, string Name)> PeerUpstreams { get; init; } = [];
+
+    /// <summary>
+    /// Whether every upstream, and <c>*</c>, inherits the mesh gateway mode of the proxy or of the config entries. Consul's agents take the
+    /// mode of a peer's upstream from nowhere else.
+    /// </summary>
+    public bool InheritsMeshGateway { get; init; }
 }
 
 /// <summary>The settings of a service's proxy, resolved from config entries.</summary>
@@ -55,10 +61,11 @@ public sealed record ServiceSettings
         ServiceSettings settings = Merge(proxies, service);
         if (query.Upstreams.Count + query.PeerUpstreams.Count > 0 || query.Mode == Transparent || settings.Mode == Transparent)
         {
+            string gateway = query.InheritsMeshGateway ? settings.MeshGateway.Mode : "";
             settings = settings with
             {
-                Upstreams = UpstreamSettings.Get(entries, query, service?.UpstreamConfig, protocol as string ?? ""),
-                PeerUpstreams = UpstreamSettings.ForPeers(query, service?.UpstreamConfig),
+                Upstreams = UpstreamSettings.Get(entries, query, service?.UpstreamConfig, protocol as string ?? "", gateway),
+                PeerUpstreams = UpstreamSettings.ForPeers(query, service?.UpstreamConfig, gateway),
             };
         }
 

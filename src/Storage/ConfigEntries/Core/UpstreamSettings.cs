@@ -10,8 +10,9 @@ internal static class UpstreamSettings
 {
     /// <param name="upstreams">The upstream settings in the entry of the proxy's service.</param>
     /// <param name="protocol">The protocol from proxy-defaults.</param>
+    /// <param name="gateway">The central mesh gateway mode, if the upstreams inherit it.</param>
     public static SortedMap<FreeMap> Get(
-        IConfigEntrySource entries, ServiceSettingsQuery query, UpstreamConfiguration? upstreams, string protocol)
+        IConfigEntrySource entries, ServiceSettingsQuery query, UpstreamConfiguration? upstreams, string protocol, string gateway)
     {
         var overrides = new Dictionary<string, UpstreamConfig>(StringComparer.Ordinal);
         foreach (UpstreamConfig? known in upstreams?.Overrides ?? [])
@@ -20,14 +21,16 @@ internal static class UpstreamSettings
         }
 
         var all = new List<KeyValuePair<string, FreeMap>>();
-        if (upstreams?.Defaults is { } defaults) all.Add(new(ConfigEntryKinds.Wildcard, new FreeMap(GetPairs(defaults))));
+        UpstreamConfig? defaults = upstreams?.Defaults;
+        var wildcard = new FreeMap(query.InheritsMeshGateway ? Layers(gateway, defaults, query, specific: null) : GetPairs(defaults));
+        if (defaults is not null || wildcard.Count > 0) all.Add(new(ConfigEntryKinds.Wildcard, wildcard));
         foreach (string name in query.Upstreams.Union(overrides.Keys))
         {
             // Later pairs replace earlier ones.
             List<KeyValuePair<string, object?>> pairs = [];
             string own = ServiceSettings.Defaults(entries, name) is { Protocol.Length: > 0 } service ? service.Protocol : protocol;
             if (own.Length > 0) pairs.Add(new("protocol", own));
-            pairs.AddRange(Layers(query, upstreams?.Defaults, overrides.GetValueOrDefault(name)));
+            pairs.AddRange(Layers(gateway, defaults, query, overrides.GetValueOrDefault(name)));
             if (pairs.Count > 0) all.Add(new(name, new FreeMap(pairs)));
         }
 
@@ -36,7 +39,7 @@ internal static class UpstreamSettings
 
     /// <summary>Resolves the upstreams of cluster peers. Local entries do not determine their protocol.</summary>
     public static IReadOnlyList<(string Peer, string Name, FreeMap Config)> ForPeers(
-        ServiceSettingsQuery query, UpstreamConfiguration? upstreams)
+        ServiceSettingsQuery query, UpstreamConfiguration? upstreams, string gateway)
     {
         var overrides = new Dictionary<(string Peer, string Name), UpstreamConfig>();
         foreach (UpstreamConfig? known in upstreams?.Overrides ?? [])
@@ -47,7 +50,7 @@ internal static class UpstreamSettings
         return
         [
             .. from upstream in query.PeerUpstreams.Union(overrides.Keys)
-               let config = new FreeMap(Layers(query, upstreams?.Defaults, overrides.GetValueOrDefault(upstream)))
+               let config = new FreeMap(Layers(gateway, upstreams?.Defaults, query, overrides.GetValueOrDefault(upstream)))
                where config.Count > 0
                select (upstream.Peer, upstream.Name, config),
         ];
@@ -55,8 +58,10 @@ internal static class UpstreamSettings
 
     /// <summary>Returns an upstream's settings in ascending order of precedence.</summary>
     private static IEnumerable<KeyValuePair<string, object?>> Layers(
-        ServiceSettingsQuery query, UpstreamConfig? defaults, UpstreamConfig? specific) =>
-        GetPairs(defaults).Concat(query.MeshGateway.Length > 0 ? [GatewayPair(query.MeshGateway)] : []).Concat(GetPairs(specific));
+        string gateway, UpstreamConfig? defaults, ServiceSettingsQuery query, UpstreamConfig? specific) =>
+        GetGatewayPairs(gateway).Concat(GetPairs(defaults)).Concat(GetGatewayPairs(query.MeshGateway)).Concat(GetPairs(specific));
+
+    private static IEnumerable<KeyValuePair<string, object?>> GetGatewayPairs(string mode) => mode.Length > 0 ? [GatewayPair(mode)] : [];
 
     private static IEnumerable<KeyValuePair<string, object?>> GetPairs(UpstreamConfig? config)
     {

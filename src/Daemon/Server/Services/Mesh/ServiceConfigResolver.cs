@@ -44,6 +44,8 @@ internal static class ServiceConfigResolver
         return new ServiceSettingsQuery(request.Name, request.Mode, request.MeshGateway.Mode, [.. local])
         {
             PeerUpstreams = [.. from upstream in named where upstream.Peer.Length > 0 select (upstream.Peer, upstream.ServiceName.Name)],
+            // A Consul.Fast agent without local upstreams uses this format too, but sends an empty list of IDs.
+            InheritsMeshGateway = format == Format.NamesWithPeers && request.UpstreamIds is null,
         };
     }
 
