@@ -8,7 +8,8 @@ namespace Consul.Fast.EndToEnd.Tests.Manual;
 [StartsFirst]
 public sealed class GuideTests(ITestOutputHelper log)
 {
-    private const string MigrationGuide = "docs/operate/migrate.md";
+    internal const string MigrationGuide = "docs/operate/migrate.md";
+    private const string OtherRoutesGuide = "docs/operate/migrate-other-routes.md";
     private const int UntestedBlocksMax = 12;
 
     /// <summary>Guides spend most of their time waiting for elections, checks and failure detection.</summary>
@@ -41,15 +42,15 @@ public sealed class GuideTests(ITestOutputHelper log)
     public Task Guides_work_as_printed()
     {
         string[] selection = (Environment.GetEnvironmentVariable("CONSUL_FAST_GUIDES") ?? "").Split(',');
-        return AssertGuidesAsync(
-            [.. FindPages().Where(page => page != MigrationGuide && selection.Any(part => page.Contains(part, StringComparison.Ordinal)))]);
+        IEnumerable<string> pages = FindPages().Except([MigrationGuide, OtherRoutesGuide]);
+        return AssertGuidesAsync([.. pages.Where(page => selection.Any(part => page.Contains(part, StringComparison.Ordinal)))]);
     }
 
     [GuideFact(needsConsul: true)]
     [Trait("Peer", "consul")]
     public async Task Migration_guide_works_as_printed()
     {
-        string? failure = await RunGuidesAsync([MigrationGuide], GuideFactAttribute.Consul);
+        string? failure = await RunGuidesAsync([MigrationGuide, OtherRoutesGuide], GuideFactAttribute.Consul);
 
         Assert.True(failure is null, failure);
     }
@@ -105,7 +106,7 @@ public sealed class GuideTests(ITestOutputHelper log)
     private async Task<string?> RunGuidesAsync(string[] pages, string consul = "")
     {
         var elapsed = Stopwatch.StartNew();
-        bool deploysBinary = Expand(pages).Contains(s_sequence[0]);
+        bool deploysBinary = Expand(pages).Intersect([s_sequence[0], MigrationGuide]).Any();
         await using SimulatedNetwork network = await SimulatedNetwork.StartAsync(hasPackage: !deploysBinary, consul);
         foreach (string page in Expand(pages))
         {
@@ -128,7 +129,7 @@ public sealed class GuideTests(ITestOutputHelper log)
         return null;
     }
 
-    private static async Task<string?> RunStepAsync(SimulatedNetwork network, GuideStep step, string host)
+    internal static async Task<string?> RunStepAsync(SimulatedNetwork network, GuideStep step, string host)
     {
         using var deadline = new CancellationTokenSource(s_stepDeadline);
         string failure = "The commands did not finish.";

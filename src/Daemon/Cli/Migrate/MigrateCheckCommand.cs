@@ -139,8 +139,8 @@ internal sealed class MigrateCheckCommand : FlagCommand
 
     private static void PrintImportSteps(TextWriter output)
     {
-        output.WriteLine("Ready. Stop Consul without letting it leave, and repeat this command to rehearse the import. Then start");
-        output.WriteLine("consul-fast as the same user with the same files. For the other routes, see docs/operate/migrate.md.");
+        output.WriteLine("Ready. Stop Consul without letting it leave, and start consul-fast as the same user with the same files.");
+        output.WriteLine("The script in docs/operate/migrate.md rehearses the import on one server, and keeps the pause short.");
     }
 
     private static void PrintServerSteps(string directory, bool needsSnapshot, TextWriter output)
@@ -150,7 +150,7 @@ internal sealed class MigrateCheckCommand : FlagCommand
         if (needsSnapshot)
         {
             output.WriteLine("Do not replace this server alone. Save a snapshot, stop all servers without letting them leave,");
-            output.WriteLine("and start the new ones with -restore: see \"Migrate by snapshot\" in docs/operate/migrate.md.");
+            output.WriteLine("and start the new ones with -restore: see \"Migrate by snapshot\" in docs/operate/migrate-other-routes.md.");
         }
 
         output.WriteLine("Ready. Once Consul has stopped, give the server a new data directory:");

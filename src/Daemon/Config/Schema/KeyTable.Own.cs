@@ -16,7 +16,7 @@ internal static partial class KeyTable
                 + "Written by `init`."),
         new("api_version", KeyType.String, Default: "1.10",
             Description: "The Consul version to behave as where [versions conflict](compatibility.md#api-version): `1.10` or `1.21`. "
-                + "A server that has [imported](data-directory-import.md) the data of Consul 1.14 or later defaults to `1.21`."),
+                + "A server that has [imported](../operate/migrate.md) the data of Consul 1.14 or later defaults to `1.21`."),
         new("auto_renew", KeyType.Block, Description: "[Renews the agent's certificate](../operate/certificates.md). Written by `init`."),
         new("auto_renew.enabled", KeyType.Bool, Default: false,
             Description: "Replaces `cert_file` before it expires, and follows CA rotations. The current files are in `DATA_DIR/tls`."),

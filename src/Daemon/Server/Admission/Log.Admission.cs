@@ -18,6 +18,6 @@ internal static partial class AdmissionLog
     public static partial void NewerConsulFound(ILogger logger, string error);
 
     [LoggerMessage(5386, LogLevel.Error, "leaving the gossip pool, because its servers run Consul 1.11 or later and this server cannot "
-        + "join their Raft cluster; stop this agent, and migrate by snapshot (see docs/operate/migrate.md)")]
+        + "join their Raft cluster; stop this agent, and migrate by snapshot (see docs/operate/migrate-other-routes.md)")]
     public static partial void Excluded(ILogger logger);
 }

@@ -18,7 +18,7 @@ internal sealed class ImportAgreement(string id, ConsulPosition position, Cluste
         + "Unless they are a quorum, writes may be lost";
 
     private const string WithoutOutage =
-        ". While Consul still has a quorum, you can instead follow \"Migrate without an outage\" in docs/operate/migrate.md";
+        ". While Consul still has a quorum, you can instead follow \"Migrate without an outage\" in docs/operate/migrate-other-routes.md";
 
     private readonly RaftServer[] _voters = [.. configuration?.Servers.Where(static server => server.Suffrage == Suffrage.Voter) ?? []];
 
@@ -130,5 +130,5 @@ internal sealed class ImportAgreement(string id, ConsulPosition position, Cluste
         WaitCause.OlderImport,
         $"the cluster of server {member.Name} imported term {GetPosition(member).Term}, index {GetPosition(member).Index}, but this "
         + $"server's log reaches term {position.Term}, index {position.Index}. Start all other servers. If the wait continues, there are "
-        + "two histories: see \"Two histories\" in docs/reference/cluster-import.md");
+        + "two histories: see \"Two histories\" in docs/operate/migrate.md");
 }
