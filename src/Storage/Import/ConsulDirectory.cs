@@ -16,14 +16,14 @@ namespace Consul.Fast.Storage.Import;
 /// </remarks>
 public sealed class ConsulDirectory : IDisposable
 {
-    /// <summary>Makes Consul itself apply the log, so that only a snapshot remains to be read.</summary>
-    public const string Remedy =
-        "Start Consul again, run \"consul snapshot save -stale backup.snap\" on this server, stop it, and try again";
+    /// <summary>Makes Consul itself apply the log, so that only a snapshot remains to be read. That needs a leader.</summary>
+    public const string Remedy = "Start Consul again on a quorum of the servers, including this one. Once it has a leader, run "
+        + "\"consul snapshot save -stale backup.snap\" on each server, at its own address. Only then stop Consul, and try again";
 
     private const ulong ProgressInterval = 100_000;
 
-    /// <summary>The latest minor version whose rules were compared with this binary's.</summary>
-    private static readonly Version s_tested = new(1, 21);
+    /// <summary>The range of minor versions whose rules were compared with this binary's.</summary>
+    private static readonly Version s_oldest = new(1, 10), s_newest = new(1, 21);
 
     private readonly ConsulLog _log;
     private readonly ConsulSnapshot? _snapshot;
@@ -38,7 +38,7 @@ public sealed class ConsulDirectory : IDisposable
         foreach (LogEntry entry in ListCommands(tail))
         {
             if (entry is { Data.IsEmpty: false, Extensions.IsEmpty: true })
-                _logVersions.Observe(RaftCommands.GetType(entry.Data.Span), entry.Data.Span[1..]);
+                _logVersions.Observe(RaftCommands.GetType(entry.Data.Span), entry.Data.Span[1..], entry.Index);
         }
 
         if (tail.StaleIndex is { } stale) _warnings.Add($"the entries from {stale} on are from an earlier term, and are dropped");
@@ -83,12 +83,13 @@ public sealed class ConsulDirectory : IDisposable
         return $"{PeersFile} omits {omitted.Length} of Consul's {voters.Length} voters ({string.Join(", ", omitted)}){risk}";
     }
 
-    /// <summary>Returns the highest Consul version among the servers, or null if the catalog has none.</summary>
+    /// <summary>Returns the version of Consul's voters, or null if the catalog has none.</summary>
     public Version? FindVersion()
     {
-        var saved = new ServerVersions();
-        _snapshot?.FindVersions(saved);
-        return saved.FindHighest(_logVersions);
+        var versions = new ServerVersions();
+        _snapshot?.FindVersions(versions);
+        versions.Append(_logVersions);
+        return versions.Find(_servers.ListVoterIds());
     }
 
     /// <summary>Restores the snapshot, applies the log, and writes the resulting state to a temporary file.</summary>
@@ -109,9 +110,11 @@ public sealed class ConsulDirectory : IDisposable
         }
 
         List<string> notes = [];
-        if (version is not null && new Version(version.Major, version.Minor) > s_tested)
+        _warnings.UnionWith(replay.Warnings);
+        if (version is not null && (version < s_oldest || new Version(version.Major, version.Minor) > s_newest))
         {
-            _warnings.Add($"Consul {version} is newer than {s_tested}, and may apply its log by other rules. To be certain, run \"consul "
+            string relation = version < s_oldest ? $"older than {s_oldest}" : $"newer than {s_newest}";
+            _warnings.Add($"Consul {version} is {relation}, and may apply its log by other rules. To be certain, run \"consul "
                 + "snapshot save -stale\" on each server immediately before stopping Consul, which leaves almost nothing to replay");
         }
 

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Globalization;
 using System.Text.Json;
 using Consul.Fast.Consensus;
 using Consul.Fast.Storage.Commands;
@@ -17,8 +18,13 @@ internal sealed record ConsulSnapshot(string StateFile, SnapshotMeta Meta, ulong
     {
         string directory = Path.Combine(raftDirectory, FileSnapshotStore.DirectoryName);
         string[] paths = Directory.Exists(directory) ? Directory.GetDirectories(directory) : [];
-        return paths.Where(static path => FileSnapshotStore.IsId(Path.GetFileName(path))).Order(StringComparer.Ordinal).Reverse()
-            .Select(Read).MaxBy(static snapshot => (snapshot.Meta.Term, snapshot.Meta.Index));
+        // Consul deletes an old snapshot file by file, so a crash can leave its directory without the metadata.
+        ConsulSnapshot[] snapshots =
+        [
+            .. paths.Where(static path => FileSnapshotStore.IsId(Path.GetFileName(path))).OrderByDescending(ParseName)
+                .Where(static (path, age) => age == 0 || File.Exists(Path.Combine(path, FileSnapshotStore.MetaFile))).Select(Read),
+        ];
+        return snapshots.FirstOrDefault();
     }
 
     public void Verify(CancellationToken cancellation)
@@ -42,7 +48,7 @@ internal sealed record ConsulSnapshot(string StateFile, SnapshotMeta Meta, ulong
         var records = new RecordStream(state);
         _ = records.ReadObject();
         while (records.TryReadByte(out byte type) && (CommandType)type != CommandType.Kvs)
-            versions.Observe((CommandType)type, records.ReadObject());
+            versions.Observe((CommandType)type, records.ReadObject(), index: null);
     }
 
     /// <summary>Converts the state as a restore does, so that an unknown field cannot vanish without restricting its record.</summary>
@@ -53,6 +59,12 @@ internal sealed record ConsulSnapshot(string StateFile, SnapshotMeta Meta, ulong
         RestoredState restored = SnapshotReader.Read(converted);
         warnings.UnionWith(converted.Warnings);
         return restored;
+    }
+
+    private static (ulong Term, ulong Index, ulong Time) ParseName(string directory)
+    {
+        ulong[] parts = [.. Path.GetFileName(directory).Split('-').Select(static part => ulong.Parse(part, CultureInfo.InvariantCulture))];
+        return (parts[0], parts[1], parts[2]);
     }
 
     private static ConsulSnapshot Read(string directory)

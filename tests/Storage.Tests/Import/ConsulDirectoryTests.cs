@@ -1,3 +1,4 @@
+using System.Text;
 using Consul.Fast.Consensus;
 using Consul.Fast.Net.Platform;
 using Consul.Fast.Storage.Import;
@@ -103,15 +104,31 @@ public sealed class ConsulDirectoryTests : IDisposable
         Assert.Contains("0003.wal is missing", Assert.Single(replayed.Warnings), StringComparison.Ordinal);
     }
 
-    [Fact]
-    public void Untested_version_gets_a_warning()
+    [Theory]
+    [InlineData("2-9-1798911717999", true)]
+    [InlineData("1-100-1798911717999", true)]
+    [InlineData("2-49-1798911717184", true)]
+    [InlineData("2-100-1798911717000", false)]
+    public void Snapshot_without_metadata_is_skipped_only_for_a_newer_one(string name, bool isSkipped)
+    {
+        ConsulRecording.Extract("1.21-segments", _data.Path);
+        Directory.CreateDirectory(Path.Combine(Raft, "snapshots", name));
+        Exception? error = Record.Exception(() => Replay().Dispose());
+        if (isSkipped) Assert.Null(error);
+        else Assert.Contains(name, Assert.IsType<FileNotFoundException>(error).Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("1.22.3", "newer than 1.21")]
+    [InlineData("1.9.17", "older than 1.10")]
+    public void Untested_version_gets_a_warning(string version, string relation)
     {
         string database = Path.Combine(ConsulRecording.Extract("1.16-bolt", _data.Path), "raft", "raft.db");
         byte[] content = File.ReadAllBytes(database);
-        while (content.AsSpan().IndexOf("1.16.3"u8) is >= 0 and var at) "1.22.3"u8.CopyTo(content.AsSpan(at));
+        while (content.AsSpan().IndexOf("1.16.3"u8) is >= 0 and var at) Encoding.ASCII.GetBytes(version).CopyTo(content, at);
         File.WriteAllBytes(database, content);
         using ReadSnapshot replayed = Replay();
-        Assert.StartsWith("Consul 1.22.3 is newer than 1.21", Assert.Single(replayed.Warnings), StringComparison.Ordinal);
+        Assert.StartsWith($"Consul {version} is {relation}", Assert.Single(replayed.Warnings), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,9 +1,7 @@
-using System.Buffers;
-using System.Text.Json;
 using Consul.Fast.Consensus;
-using Consul.Fast.Net.MsgPack;
 using Consul.Fast.Storage.Import.Core;
 using Consul.Fast.Storage.State;
+using static Consul.Fast.Storage.Tests.Import.ConsulCommands;
 
 namespace Consul.Fast.Storage.Tests.Import;
 
@@ -24,6 +22,10 @@ public sealed class LogReplayTests
     [InlineData(8, """{"Ops":[{"Check":{"Verb":"pass","Check":{}}}]}""", "unknown operation \"pass\"")]
     [InlineData(8, """{"Ops":[{"Queue":{"Verb":"push"}}]}""", "unknown field \"Queue\"")]
     [InlineData(17, """{"Tokens":[{"SecretID":"s","OnlyFrom":"10.0.0.0/8"}]}""", "unknown field \"OnlyFrom\"")]
+    [InlineData(17, """{"Tokens":[{"Name":"a"},{"Name":"b","OnlyFrom":"10.0.0.0/8"}]}""", "unknown field \"OnlyFrom\"")]
+    [InlineData(17, """{"Tokens":[{"ServiceIdentities":[{"ServiceName":"web","Name":"a"}]}]}""", "unknown field \"Name\"")]
+    [InlineData(17, """{"Name":"a","Tokens":[{}]}""", "unknown field \"Name\"")]
+    [InlineData(27, """{"AuthMethods":[{"TokenNameFormat":"a","OnlyFrom":"x"}]}""", "unknown field \"OnlyFrom\"")]
     [InlineData(21 + 128, """{"Op":"revoke"}""", "unknown operation \"revoke\"")]
     [InlineData(31, """{"Op":"upsert"}""", "lacks a required field")]
     public void Unknown_content_is_rejected_with_its_entry(int type, string body, string error) =>
@@ -33,8 +35,8 @@ public sealed class LogReplayTests
     [InlineData("later-kind", """{"Op":"upsert","Entry":{"Name":"a"}}""", "unknown config entry kind \"later-kind\"")]
     [InlineData("service-defaults", """{"Op":"merge","Entry":{"Name":"a"}}""", "unknown operation \"merge\"")]
     [InlineData("service-intentions", """{"Op":"upsert","Entry":{"Name":"a","Sources":[{"Name":"b","OnlyFrom":"x"}]}}""", "\"OnlyFrom\"")]
-    public void Unknown_content_of_a_config_entry_is_rejected(string kind, string request, string error) => AssertRejected(
-        CommandBytes.Encode(22, writer => writer.WriteBytes([.. Encode(0, $"\"{kind}\"")[1..], .. Encode(0, request)[1..]])), error);
+    public void Unknown_content_of_a_config_entry_is_rejected(string kind, string request, string error) =>
+        AssertRejected(EncodeEntry(kind, request), error);
 
     /// <summary>The first has field 30 in the peering of a write, and the second has field 3 in a deletion.</summary>
     [Theory]
@@ -54,6 +56,21 @@ public sealed class LogReplayTests
             "1.21.4", Encode(45 + 128, "{}"), Encode(58 + 128, "{}"), [41 + 128, 0xc0],
             Encode(2, """{"Op":"set","DirEnt":{"Key":"k","Owner":"","Partition":"default","Extra":{"On":false}}}"""));
         Assert.NotNull(state.Kv.Get("k"u8));
+    }
+
+    [Fact]
+    public void Names_of_tokens_are_dropped_with_a_warning()
+    {
+        var replay = new LogReplay(snapshot: null, version: null);
+        byte[] method = Encode(27, """{"AuthMethods":[{"Name":"jobs","Type":"jwt","TokenNameFormat":"${auth_method_name}"}]}""");
+        byte[] token = Encode(17, """
+            {"Tokens":[{"AccessorID":"bbbbbbbb-0000-0000-0000-000000000001","SecretID":"s","AuthMethod":"jobs","Name":"jobs"}]}
+            """);
+        replay.Apply(new LogEntry(1, 1, EntryType.Command, method));
+        replay.Apply(new LogEntry(2, 1, EntryType.Command, token));
+        Assert.Equal(1, replay.Capture().Tables.Generic.Get(AclTables.Tokens).Count);
+        Assert.Equal(
+            ["auth methods: dropped unsupported fields: TokenNameFormat", "tokens: dropped unsupported fields: Name"], replay.Warnings);
     }
 
     [Theory]
@@ -79,48 +96,5 @@ public sealed class LogReplayTests
         string message = Assert.Throws<InvalidDataException>(() => Replay("1.21.4", command)).Message;
         Assert.StartsWith("entry 1 of the log ", message, StringComparison.Ordinal);
         Assert.Contains(error, message, StringComparison.Ordinal);
-    }
-
-    private static StateTables Replay(string version, params byte[][] commands)
-    {
-        var replay = new LogReplay(snapshot: null, Version.Parse(version));
-        for (int i = 0; i < commands.Length; i++) replay.Apply(new LogEntry((ulong)i + 1, Term: 1, EntryType.Command, commands[i]));
-        return replay.Capture().Tables;
-    }
-
-    private static byte[] Encode(int type, string json)
-    {
-        var output = new ArrayBufferWriter<byte>();
-        Write(new MsgPackWriter(output), JsonElement.Parse(json));
-        return [(byte)type, .. output.WrittenSpan];
-    }
-
-    private static void Write(MsgPackWriter writer, JsonElement value)
-    {
-        switch (value.ValueKind)
-        {
-            case JsonValueKind.Object:
-                writer.WriteMapHeader(value.GetPropertyCount());
-                foreach (JsonProperty property in value.EnumerateObject())
-                {
-                    writer.WriteString(property.Name);
-                    Write(writer, property.Value);
-                }
-
-                break;
-            case JsonValueKind.Array:
-                writer.WriteArrayHeader(value.GetArrayLength());
-                foreach (JsonElement item in value.EnumerateArray()) Write(writer, item);
-                break;
-            case JsonValueKind.String:
-                writer.WriteString(value.GetString()!);
-                break;
-            case JsonValueKind.Number:
-                writer.WriteInt64(value.GetInt64());
-                break;
-            default:
-                writer.WriteBool(value.GetBoolean());
-                break;
-        }
     }
 }

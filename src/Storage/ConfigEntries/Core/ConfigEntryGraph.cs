@@ -32,8 +32,17 @@ internal sealed class ConfigEntryGraph
     public static string? Check(IValidatedEntries entries, string kind, string name, IConfigEntry? proposed)
     {
         if (JwtReferences.Check(entries, kind, name, proposed) is { } error) return error;
-        if (ConfigEntryKinds.Newer.Contains(kind)) return null;
+        return ConfigEntryKinds.Newer.Contains(kind) ? null : CheckChains(entries, kind, name, proposed, out _);
+    }
+
+    /// <summary>Checks only the discovery chains, and the gateways and intentions that depend on them.</summary>
+    /// <param name="chains">The services whose chains were compiled, if the change is accepted.</param>
+    /// <returns>The reason the change is rejected, or null.</returns>
+    public static string? CheckChains(
+        IValidatedEntries entries, string kind, string name, IConfigEntry? proposed, out IReadOnlyCollection<string> chains)
+    {
         var graph = new ConfigEntryGraph(entries, kind, name);
+        chains = graph._chains;
         return graph.GatewayClash() ?? (graph.CollectAffected(proposed) ? graph.Check(proposed) : null);
     }
 

@@ -13,7 +13,8 @@ namespace Consul.Fast.Storage.Import.Core;
 /// Finds the part of a Consul command that the state machine would ignore: its type, kind, operation or verb, or a field that is set.
 /// Not thread safe.
 /// </summary>
-internal sealed class CommandCheck
+/// <param name="logsUnknownVerbs">Whether a transaction with an unknown verb is known to have failed in Consul, as it does here.</param>
+internal sealed class CommandCheck(bool logsUnknownVerbs)
 {
     private const string Undecodable = "cannot be decoded";
 
@@ -29,6 +30,10 @@ internal sealed class CommandCheck
     private static readonly string[] s_catalogVerbs = [TxnVerbs.Get, TxnVerbs.Set, TxnVerbs.Cas, TxnVerbs.Delete, TxnVerbs.DeleteCas];
 
     private readonly LevelBuffer _known = new();
+    private readonly DowngradeReport _dropped = new();
+
+    /// <summary>Names the fields that were accepted although they are dropped.</summary>
+    public IEnumerable<string> Warnings => _dropped.Lines;
 
     /// <summary>Returns whether the state machine applies a type of Consul. A later Consul may reuse this product's own types.</summary>
     public static bool IsKnown(CommandType type) =>
@@ -78,7 +83,25 @@ internal sealed class CommandCheck
         where T : class, ICommandRequest
     {
         if (!CommandCodec.TryDecode(body, read, out T? request)) return Undecodable;
-        return FindUnknownOperation(request) ?? DescribeFields(UnknownFields.Find(body, Encode(request)).AllNames);
+        if (!(logsUnknownVerbs && request is TxnRequest) && FindUnknownOperation(request) is { } problem) return problem;
+        var unknown = UnknownFields.Find(body, Encode(request));
+        return DescribeFields(request switch
+        {
+            AclTokenSetRequest { Tokens.Count: var count } => DropLabel(unknown, "Tokens", count, "Name", "tokens"),
+            AclAuthMethodSetRequest { AuthMethods.Count: var count } =>
+                DropLabel(unknown, "AuthMethods", count, "TokenNameFormat", "auth methods"),
+            _ => unknown.AllNames,
+        });
+    }
+
+    /// <summary>Accepts a field that only names the records in a request's list, and so restricts nothing.</summary>
+    /// <param name="kind">The kind of record, in the plural.</param>
+    /// <returns>The request's other unknown fields.</returns>
+    private IEnumerable<string> DropLabel(UnknownFields request, string list, int count, string field, string kind)
+    {
+        UnknownFields[] records = [.. Enumerable.Range(0, count).Select(index => request[list][index])];
+        if (records.Any(record => record.Names.Contains(field))) _dropped.AddFields(kind, [field]);
+        return request.Except([list]).AllNames.Concat(records.SelectMany(record => record.Except([field]).AllNames));
     }
 
     private static string? CheckConfigEntry(ReadOnlySpan<byte> body)

@@ -13,18 +13,22 @@ internal sealed class LogReplay
 
     private readonly StateEdit _edit;
     private readonly ChunkAssembler _chunks = new();
-    private readonly CommandCheck _check = new();
+    private readonly CommandCheck _check;
 
     /// <param name="snapshot">Null to start with an empty state.</param>
     /// <param name="version">Consul's version; null for the latest.</param>
     public LogReplay(RestoredState? snapshot, Version? version)
     {
         _edit = new StateEdit(snapshot?.Tables ?? StateTables.Empty) { Rules = ReplayRules.ForConsul(version) };
+        _check = new CommandCheck(_edit.Rules.LogsUnknownVerbs);
         _chunks.Restore(snapshot?.Chunks ?? []);
     }
 
     /// <summary>Whether a command has assigned or released a virtual IP, which Consul may have done at another time.</summary>
     public bool HasChangedVirtualIps { get; private set; }
+
+    /// <inheritdoc cref="CommandCheck.Warnings"/>
+    public IEnumerable<string> Warnings => _check.Warnings;
 
     /// <exception cref="InvalidDataException">The command cannot be applied exactly. The message names the entry.</exception>
     public void Apply(LogEntry entry)
@@ -42,6 +46,7 @@ internal sealed class LogReplay
         if (command.IsEmpty) throw Reject(entry, "is empty");
         CommandType type = RaftCommands.GetType(command);
         if ((command[0] & CommandCodec.IgnoreUnknown) != 0 && !CommandCheck.IsKnown(type)) return;
+        if (type == CommandType.AclLegacy && _edit.Rules.SkipsLegacyAcls) return;
         if (_check.FindProblem(type, command[1..]) is { } problem) throw Reject(entry, problem);
         int virtualIps = _edit.Rows(VirtualIpPool.Assigned).Count;
         _edit.CommandIndex = entry.Index;

@@ -16,7 +16,7 @@ internal static class AclPolicyWriter
         if (stored is not null && policy.Id == AclPolicy.GlobalManagementId)
         {
             // Compare with the built-in rules, not the stored ones, because a newer version may change them.
-            if (policy.Rules != AclPolicy.GlobalManagementRules)
+            if (policy.Rules != AclPolicy.GlobalManagementRules && !edit.Rules.HasOtherManagementRules)
                 return "Changing the Rules for the builtin global-management policy is not permitted";
             if (policy.Datacenters is { Count: > 0 })
                 return "Changing the Datacenters of the builtin global-management policy is not permitted";

@@ -19,7 +19,10 @@ internal static class AclTokenWriter
         if (token.SecretId.Length == 0) return "Missing ACL Token SecretID";
         if (!isLegacy && token.AccessorId.Length == 0) return "Missing ACL Token AccessorID";
         if (options.FromReplication && token.Local) return "Cannot replicate local tokens";
-        AclToken? stored = edit.Get(AclTables.Tokens, RowKey.FromText(token.SecretId));
+        bool isByAccessor = edit.Rules.FindsTokensByAccessor && UuidText.Check(token.AccessorId) is null;
+        AclToken? stored = isByAccessor
+            ? edit.Get(AclTables.TokensByAccessor, RowKey.FromUuid(token.AccessorId))
+            : edit.Get(AclTables.Tokens, RowKey.FromText(token.SecretId));
         if (options.Cas && !IsExpected(token.ModifyIndex, stored)) return null;
         if (isLegacy && stored is not null)
         {
@@ -37,6 +40,7 @@ internal static class AclTokenWriter
         if (options.ProhibitUnprivileged && allowsNothing) return "Token has no privileges";
         if (stored is { AccessorId.Length: > 0 } && stored.AccessorId != token.AccessorId)
             return "The ACL Token AccessorID field is immutable";
+        if (isByAccessor && stored is not null && stored.SecretId != token.SecretId) return "The ACL Token SecretID field is immutable";
         token = token with
         {
             Policies = policies.Links,

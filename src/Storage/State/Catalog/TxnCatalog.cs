@@ -20,7 +20,8 @@ internal static class TxnCatalog
             case TxnVerbs.Cas when !MaySet(requested.ModifyIndex, stored):
                 return $"failed to set node {name}, index is stale";
             case TxnVerbs.Set or TxnVerbs.Cas:
-                return NodeWriter.Ensure(edit, index, requested, keepIndexes: false) ?? Report(edit, requested, results, missing: null);
+                string? error = NodeWriter.Ensure(edit, index, requested, keepIndexes: false);
+                return error is null || IgnoresError(edit, op.Verb) ? Report(edit, requested, results, missing: null) : error;
             case TxnVerbs.DeleteCas when stored != requested.ModifyIndex:
                 return $"failed to delete node {name}, index is stale";
             case TxnVerbs.Delete or TxnVerbs.DeleteCas:
@@ -46,7 +47,8 @@ internal static class TxnCatalog
             case TxnVerbs.Cas when !MaySet(requested.ModifyIndex, stored?.ModifyIndex):
                 return $"failed to set service {location}, index is stale";
             case TxnVerbs.Set or TxnVerbs.Cas:
-                if (ServiceWriter.Ensure(edit, index, op.Node, requested, keepIndexes: false) is { } error) return error;
+                if (ServiceWriter.Ensure(edit, index, op.Node, requested, keepIndexes: false) is { } error)
+                    return edit.Rules.IgnoresServiceErrors ? null : error;
                 results.Add(new TxnResult { Service = ServiceWriter.Find(edit, op.Node, requested.Id) });
                 return null;
             case TxnVerbs.DeleteCas when stored?.ModifyIndex != requested.ModifyIndex:
@@ -75,7 +77,8 @@ internal static class TxnCatalog
             case TxnVerbs.Cas when !MaySet(requested.ModifyIndex, stored?.ModifyIndex):
                 return $"failed to set check {location}, index is stale";
             case TxnVerbs.Set or TxnVerbs.Cas:
-                if (CheckWriter.Ensure(edit, index, requested, keepIndexes: false) is { } error) return error;
+                if (CheckWriter.Ensure(edit, index, requested, keepIndexes: false) is { } error)
+                    return IgnoresError(edit, op.Verb) ? null : error;
                 results.Add(new TxnResult { Check = CheckWriter.Find(edit, requested.Node, requested.CheckId) });
                 return null;
             case TxnVerbs.DeleteCas when stored?.ModifyIndex != requested.ModifyIndex:
@@ -87,6 +90,8 @@ internal static class TxnCatalog
                 return $"unknown Check verb {GoText.Quote(op.Verb)}";
         }
     }
+
+    private static bool IgnoresError(StateEdit edit, string verb) => verb == TxnVerbs.Cas && edit.Rules.IgnoresCasErrors;
 
     /// <summary>
     /// Returns the verb's error for a check without a node or ID; null if the verb is unknown or reports the error later.

@@ -43,8 +43,7 @@ internal static class ConfigEntryWriter
 
         if (entry is IStatusEntry described) entry = described.WithStatus((stored as IStatusEntry)?.Status ?? new());
         entry = entry.WithIndexes(stored?.CreateIndex ?? index, index);
-        string? error =
-            ConfigEntryGraph.Check(new StoredConfigEntries(edit), entry.EntryKind, entry.Name, entry) ?? Insert(edit, index, entry);
+        string? error = Check(edit, entry.EntryKind, entry.Name, entry) ?? Insert(edit, index, entry);
         if (error is null) VirtualIps.ReplaceEntry(edit, index, stored, entry);
         return error;
     }
@@ -65,7 +64,7 @@ internal static class ConfigEntryWriter
     public static string? Delete(StateEdit edit, ulong index, string kind, string name)
     {
         if (Find(edit, kind, name) is not { } stored) return null;
-        if (ConfigEntryGraph.Check(new StoredConfigEntries(edit), kind, name, proposed: null) is { } rejection) return rejection;
+        if (Check(edit, kind, name, proposed: null) is { } rejection) return rejection;
         GatewayServices.DeleteGateway(edit, index, kind, name);
         byte[] key = GetKey(kind, name);
         RemoveIds(edit, stored);
@@ -76,6 +75,10 @@ internal static class ConfigEntryWriter
         VirtualIps.ReplaceEntry(edit, index, stored, after: null);
         return null;
     }
+
+    private static string? Check(StateEdit edit, string kind, string name, IConfigEntry? proposed) => edit.Rules.Entries is { } consul
+        ? consul.Check(new StoredConfigEntries(edit), kind, name, proposed)
+        : ConfigEntryGraph.Check(new StoredConfigEntries(edit), kind, name, proposed);
 
     private static string? Insert(StateEdit edit, ulong index, IConfigEntry entry)
     {

@@ -60,7 +60,8 @@ internal static class ConnectCaCommands
             CARequest.SetConfig => SwapConfiguration(edit, index, request.Configuration!),
             CARequest.SetRoots => SetRoots(edit, index, request),
             // The roots update is not rolled back if the configuration is rejected.
-            CARequest.SetRootsAndConfig => SetRoots(edit, index, request) is var set && set is true
+            CARequest.SetRootsAndConfig => SetRoots(edit, index, request) is var set
+                && (set is true || (set is false && edit.Rules.IgnoresStaleRoots))
                 ? SwapConfiguration(edit, index, request.Configuration!)
                 : set,
             CARequest.SetProviderState => SetProviderState(edit, index, request.ProviderState!),

@@ -105,18 +105,19 @@ internal static class IntentionCommands
     private static string? DeleteByName(StateEdit edit, ulong index, IntentionMutation mutation)
     {
         ServiceIntentionsConfigEntry? stored = Find(edit, mutation.Destination.Name);
-        return GetSource(stored, mutation) is { } old ? Replace(edit, index, stored!, old, null, isLegacy: false) : null;
+        return GetSource(edit, stored, mutation) is { } old ? Replace(edit, index, stored!, old, null, isLegacy: false) : null;
     }
 
     private static string? Upsert(StateEdit edit, ulong index, IntentionMutation mutation)
     {
         ServiceIntentionsConfigEntry? stored = Find(edit, mutation.Destination.Name);
-        if (GetSource(stored, mutation) is { } old) return Replace(edit, index, stored!, old, mutation.Value, isLegacy: false);
+        if (GetSource(edit, stored, mutation) is { } old) return Replace(edit, index, stored!, old, mutation.Value, isLegacy: false);
         return Store(edit, index, With(stored, mutation.Destination.Name, [.. stored?.Sources ?? [], mutation.Value!]), isLegacy: false);
     }
 
-    private static SourceIntention? GetSource(ServiceIntentionsConfigEntry? entry, IntentionMutation mutation) =>
-        entry?.Sources?.FirstOrDefault(source => source.Name == mutation.Source.Name && source.Peer.Length == 0);
+    private static SourceIntention? GetSource(StateEdit edit, ServiceIntentionsConfigEntry? entry, IntentionMutation mutation) =>
+        entry?.Sources?.FirstOrDefault(
+            source => source.Name == mutation.Source.Name && (source.Peer.Length == 0 || edit.Rules.MatchesSourcesOfPeers));
 
     /// <param name="replacement">Null to remove the source. Removing the last source deletes the entry.</param>
     private static string? Replace(

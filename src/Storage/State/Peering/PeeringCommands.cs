@@ -84,7 +84,7 @@ internal static class PeeringCommands
 
     private static string? Terminate(StateEdit edit, ulong index, PeeringTerminateRequest request)
     {
-        if (PeeringTables.FindById(edit, request.Id) is { IsActive: true } peering)
+        if (PeeringTables.FindById(edit, request.Id) is { } peering && (peering.IsActive || edit.Rules.TerminatesDeletedPeerings))
             Store(edit, peering with { State = PeeringState.Terminated, ModifyIndex = index });
         return null;
     }

@@ -53,9 +53,8 @@ internal sealed partial class DiscoveryChainCompiler
         var passed = new List<string>();
         while (Known(target) is null)
         {
-            // Local entries do not describe a peer's service of the same name.
-            if (target.IsOfPeer) return NoEntry;
-            if (!UsesProtocolOf(target.Service)) return null;
+            if (!UsesLocalEntries(target)) return NoEntry;
+            if (!target.IsOfPeer && !UsesProtocolOf(target.Service)) return null;
             ServiceResolverConfigEntry entry = entries.Resolver(target.Service) ?? NoEntry;
             bool isCircle = passed.Contains(target.Id);
             passed.Add(target.Id);
@@ -68,7 +67,7 @@ internal sealed partial class DiscoveryChainCompiler
             if (entry.Redirect is { } redirect)
             {
                 ChainTarget other = redirect.Peer.Length > 0
-                    ? PeerTarget(redirect.Service, redirect.Peer)
+                    ? PeerTarget(target, redirect.Service, redirect.Peer)
                     : Target(target, redirect.Service, redirect.ServiceSubset, redirect.Namespace, redirect.Datacenter);
                 if (other.Id != target.Id)
                 {
@@ -91,9 +90,12 @@ internal sealed partial class DiscoveryChainCompiler
         return null;
     }
 
+    /// <summary>Local entries do not describe a peer's service of the same name, except in Consul.</summary>
+    private bool UsesLocalEntries(ChainTarget target) => !target.IsOfPeer || entries.IsConsulLog;
+
     private bool SetExternal(ChainTarget target, ServiceResolverConfigEntry entry)
     {
-        if (!target.IsOfPeer && entries.Service(target.Service) is { ExternalSni: { Length: > 0 } name })
+        if (UsesLocalEntries(target) && entries.Service(target.Service) is { ExternalSni: { Length: > 0 } name })
         {
             target.Sni = name;
             target.External = true;
@@ -146,7 +148,7 @@ internal sealed partial class DiscoveryChainCompiler
         if (failover.Targets is { } targets)
         {
             return targets.Select(other => other.Peer.Length > 0
-                ? PeerTarget(other.Service.Length > 0 ? other.Service : from.Service, other.Peer)
+                ? PeerTarget(from, other.Service.Length > 0 ? other.Service : from.Service, other.Peer)
                 : Target(from, other.Service, other.ServiceSubset, other.Namespace, other.Datacenter));
         }
 
@@ -170,14 +172,17 @@ internal sealed partial class DiscoveryChainCompiler
             isOther ? service : from.Service,
             subset.Length > 0 ? subset : isOther ? "" : from.ServiceSubset,
             @namespace.Length > 0 ? @namespace : from.Namespace,
-            datacenter.Length > 0 ? datacenter : from.Datacenter);
+            datacenter.Length > 0 ? datacenter : from.IsOfPeer ? request.Datacenter : from.Datacenter);
     }
 
     private ChainTarget Target(string service, string subset, string @namespace, string datacenter) =>
         Intern(new ChainTarget(service, subset, @namespace, datacenter, peer: "", request));
 
-    private ChainTarget PeerTarget(string service, string peer) =>
-        Intern(new ChainTarget(service, subset: "", Namespace, datacenter: "", peer, request));
+    private ChainTarget PeerTarget(ChainTarget from, string service, string peer)
+    {
+        string subset = entries.IsConsulLog && service == from.Service ? from.ServiceSubset : "";
+        return Intern(new ChainTarget(service, subset, Namespace, datacenter: "", peer, request));
+    }
 
     private ChainTarget Intern(ChainTarget target) =>
         _targets.TryGetValue(target.Id, out ChainTarget? known) ? known : _targets[target.Id] = target;

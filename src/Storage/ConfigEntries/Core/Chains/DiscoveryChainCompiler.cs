@@ -132,6 +132,8 @@ internal sealed partial class DiscoveryChainCompiler(DiscoveryChainQuery request
 
     private bool UsesProtocolOf(string service)
     {
+        if (entries.IsConsulLog && entries.Service(service) is null && Protocols.IsMalformed(entries.ProxyDefaults))
+            return Reject("the protocol in proxy-defaults is not a string");
         string protocol = Protocols.Get(entries.Service(service), entries.ProxyDefaults);
         if (Protocol.Length == 0) Protocol = protocol;
         return Protocol == protocol || Reject(

@@ -18,11 +18,22 @@ internal sealed class DiscoveryChainEntries
     /// <summary>The service's own router; routers of other services are not part of the chain.</summary>
     public ServiceRouterConfigEntry? Router { get; }
 
-    public static DiscoveryChainEntries Collect(IConfigEntrySource source, string service)
+    /// <summary>
+    /// Whether the chain is validated as in Consul's state machine. Consul applies local entries to a cluster peer's service of the same
+    /// name, and rejects a malformed protocol.
+    /// </summary>
+    public bool IsConsulLog { get; private init; }
+
+    public IEnumerable<ServiceResolverConfigEntry> Resolvers => _resolvers.Values.OfType<ServiceResolverConfigEntry>();
+
+    public static DiscoveryChainEntries Collect(IConfigEntrySource source, string service, bool isConsulLog = false)
     {
         var entries = new DiscoveryChainEntries(
             source.Find<ProxyConfigEntry>(ConfigEntryKinds.ProxyDefaults, ConfigEntryKinds.Global),
-            source.Find<ServiceRouterConfigEntry>(ConfigEntryKinds.ServiceRouter, service));
+            source.Find<ServiceRouterConfigEntry>(ConfigEntryKinds.ServiceRouter, service))
+        {
+            IsConsulLog = isConsulLog,
+        };
         entries.Service(source, service);
         var waiting = new Queue<string>(entries.Router is { } router ? RelatedServices.Find(router) : [service]);
         var resolved = new Queue<string>();
@@ -43,6 +54,7 @@ internal sealed class DiscoveryChainEntries
             var resolver = source.Find<ServiceResolverConfigEntry>(ConfigEntryKinds.ServiceResolver, name);
             entries._resolvers.Add(name, resolver);
             Add(resolver, resolved);
+            if (isConsulLog && resolver?.Redirect is { Peer.Length: > 0 } redirect) resolved.Enqueue(redirect.Service);
         }
 
         return entries;
