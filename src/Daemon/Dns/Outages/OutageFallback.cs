@@ -17,8 +17,8 @@ namespace Consul.Fast.Daemon.Dns.Outages;
 
 /// <summary>
 /// Implements <c>dns_config.stale_if_error</c> on a client agent (RFC 8767): retains the last positive result of each read and token, and
-/// returns it while no server can serve reads. A read without a last result then fails promptly, so that a resolver can continue with the
-/// next name of its search list. Thread safe.
+/// returns it while no server can serve reads. A read without a last result fails after <see cref="PauseMax"/>, so that a resolver can
+/// continue with the next name of its search list. Thread safe.
 /// </summary>
 internal sealed class OutageFallback(AgentConfig config, RpcServices services, LocalState local, TimerWheel timers, IMetrics metrics)
 {
@@ -26,6 +26,9 @@ internal sealed class OutageFallback(AgentConfig config, RpcServices services, L
     private const int EntryBytes = 1024;
 
     private const string NoLastResult = "no server responds, and the name has no last result";
+
+    /// <summary>The silence that a name without a last result waits out. A resolver's default timeout is 5 seconds.</summary>
+    internal static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(3);
 
     private readonly bool _deniesWhenDown = config.Acl is { Enabled: true, DownPolicy: "deny" };
     private readonly OutageProbe _probe = new(services, config.Node.Datacenter, local.NodeName, timers.Time);
@@ -88,10 +91,20 @@ internal sealed class OutageFallback(AgentConfig config, RpcServices services, L
             if (isFinal || !await DetectOutageAsync(reading, request.Token)) return await reading;
         }
 
-        if (Find(key, lookup.Settings.Config) is not { } last)
-            return reading is { IsCompleted: true } ? await reading : RpcResult<T>.Fail(NoLastResult);
-        (lookup.UsesLastResult, lookup.IsStorable) = (true, false);
-        return RpcResult<T>.Ok((T)_overlay.Apply(last, request));
+        if (Find(key, lookup.Settings.Config) is { } last)
+        {
+            (lookup.UsesLastResult, lookup.IsStorable) = (true, false);
+            return RpcResult<T>.Ok((T)_overlay.Apply(last, request));
+        }
+
+        if (PauseMax - _probe.Silence is { Ticks: > 0 } remaining)
+        {
+            reading ??= RefreshAsync(reader, method, request, lookup, key).AsTask();
+            await reading.WaitAtMostAsync(remaining, timers.Time, CancellationToken.None);
+            if (!reading.IsCompleted && !await DetectOutageAsync(reading, request.Token)) return await reading;
+        }
+
+        return reading is { IsCompleted: true } ? await reading : RpcResult<T>.Fail(NoLastResult);
     }
 
     /// <summary>Waits until a read has a server's reply, or the servers turn out to be unavailable. Returns true for the latter.</summary>

@@ -18,8 +18,12 @@ internal sealed class OutageProbe(RpcServices services, string datacenter, strin
     public static readonly TimeSpan AttemptTimeout = TimeSpan.FromSeconds(3);
 
     private TaskCompletionSource<bool>? _verdict;
+    private long _startedAt;
     private volatile bool _isNeeded;
     private volatile bool _hasReply;
+
+    /// <summary>How long the servers have been silent, counted from the overdue read. Valid once an outage is confirmed.</summary>
+    public TimeSpan Silence => OverdueAfter + time.GetElapsedTime(Volatile.Read(ref _startedAt));
 
     /// <summary>Records a reply to any read, which overrules the probe in flight.</summary>
     public void NoteReply() => _hasReply = true;
@@ -50,6 +54,7 @@ internal sealed class OutageProbe(RpcServices services, string datacenter, strin
     private async Task<bool> RunAsync(string token, TaskCompletionSource<bool> verdict)
     {
         _hasReply = false;
+        Volatile.Write(ref _startedAt, time.GetTimestamp());
         Task<bool> probing = ProbeAsync(token);
         await ((Task)probing).WaitAsync(OverdueAfter, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         verdict.SetFromTask(probing.IsCompleted ? probing : Task.FromResult(true));

@@ -13,6 +13,9 @@ internal sealed class DnsWorkload(Round round) : Workload
     private static readonly TimeSpan s_staleMax = TimeSpan.FromSeconds(13);
     private static readonly TimeSpan s_waitMax = TimeSpan.FromSeconds(2);
 
+    /// <summary>A name without a last result waits for silent servers longer, because they may only pause.</summary>
+    private static readonly TimeSpan s_failureWaitMax = TimeSpan.FromSeconds(4);
+
     private readonly ClusterAgent _client = round.Deployment.Clients[0];
     private readonly string _moving = $"{round.Name}-moving", _local = $"{round.Name}-local", _token = Guid.NewGuid().ToString();
 
@@ -88,7 +91,8 @@ internal sealed class DnsWorkload(Round round) : Workload
         TimeSpan start = round.History.Now;
         DnsMessage response = await _client.QueryDnsAsync($"{service}.service.consul", "SRV", token);
         round.History.Add($"{_client.Name}: SRV {service} -> {response.Code} {string.Join(", ", response.Answers)}");
-        Assert.True(round.History.Now - start <= s_waitMax, $"the lookup of {service} took {round.History.Now - start}");
+        TimeSpan waitMax = response.Answers.Length > 0 ? s_waitMax : s_failureWaitMax;
+        Assert.True(round.History.Now - start <= waitMax, $"the lookup of {service} took {round.History.Now - start}");
         return response.Answers is [var record] ? int.Parse(record.Split(' ')[^2], CultureInfo.InvariantCulture) : 0;
     }
 }

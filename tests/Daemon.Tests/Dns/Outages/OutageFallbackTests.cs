@@ -183,9 +183,31 @@ public sealed class OutageFallbackTests : IMethodBinder, IDisposable
     public async Task Name_without_a_last_result_fails_once_the_servers_are_silent()
     {
         _readDelay = _probeDelay = new TaskCompletionSource().Task;
+        long start = _time.GetTimestamp();
         Task<string> first = QueryAsync("web.node.consul");
         await AdvanceUntilAsync(() => first.IsCompleted);
+        Assert.True(_time.GetElapsedTime(start) >= OutageFallback.PauseMax);
         Assert.Equal((Failed, Failed, 1), (await first, await QueryAsync(Web), _reads));
+    }
+
+    [Fact]
+    public async Task Name_without_a_last_result_is_answered_after_a_short_pause()
+    {
+        await QueryAsync(Query);
+        var pause = new TaskCompletionSource();
+        _readDelay = _probeDelay = pause.Task;
+        Task<string> early = QueryAsync(Web), known = QueryAsync(Query);
+        await AdvanceUntilAsync(() => Volatile.Read(ref _probes) > 0);
+        int steps = 15;
+        await Until.True(() =>
+        {
+            if (steps-- > 0) _time.Advance(TimeSpan.FromMilliseconds(100));
+            return steps < 0 && known.IsCompleted;
+        });
+
+        Task<string> late = QueryAsync("n2.node.consul");
+        pause.SetResult();
+        Assert.Equal(("1 2", "1 2", "2"), (await known, await early, await late));
     }
 
     [Fact]
