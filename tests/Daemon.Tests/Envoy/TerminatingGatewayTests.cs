@@ -37,6 +37,17 @@ public sealed class TerminatingGatewayTests() : GatewayFixture(ServiceKinds.Term
     }
 
     [Theory]
+    [InlineData("db", "service:write")]
+    [InlineData("team/db", "slash")]
+    public void Warning_names_why_a_certificate_is_rejected(string service, string reason)
+    {
+        Write("tcp", """{"Name":"*"}""", service, "legacy");
+        Snapshot.Reject(new LeafQuery(service));
+        Assert.Equal([$"legacy{Suffix}"], Names(ResourceType.Cluster));
+        Assert.Contains(reason, Assert.Single(Snapshot.Warnings), StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("leaf")]
     [InlineData("intentions")]
     [InlineData("settings")]

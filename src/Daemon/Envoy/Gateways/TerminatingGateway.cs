@@ -50,7 +50,7 @@ internal sealed class TerminatingGateway(ProxyContext proxy)
         var config = new CentralConfigQuery(service.Name);
         var routing = new ConfigEntriesQuery(ConfigEntryKinds.ServiceResolver, service.Name);
         IssuedCert? leaf = snapshot.Get(certificate);
-        if (snapshot.IsRejected(certificate)) proxy.Warn($"omitting {service.Name}; the gateway's token needs service:write on it");
+        if (snapshot.IsRejected(certificate)) proxy.Warn(ExplainRejectedCertificate(service.Name));
         var access = InboundAccess.Load(snapshot, service.Name);
         ServiceConfigResponse? settings = snapshot.Get(config);
         IReadOnlyList<IConfigEntry>? resolvers = snapshot.Get(routing);
@@ -85,6 +85,10 @@ internal sealed class TerminatingGateway(ProxyContext proxy)
 
         if (leaf is null && _access.Count > chainCount) _pending.Add(service.Name);
     }
+
+    private static string ExplainRejectedCertificate(string service) => service.Contains('/', StringComparison.Ordinal)
+        ? $"omitting {service}, because the CA signs no certificate for a name with a slash; rename the service"
+        : $"omitting {service}; the gateway's token needs service:write on it";
 
     /// <summary>An extension of a linked service applies to the gateway only if it names the gateway's kind.</summary>
     private bool IsBlockedByExtension(string service, ServiceConfigResponse settings)

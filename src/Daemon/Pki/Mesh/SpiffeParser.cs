@@ -3,6 +3,11 @@ namespace Consul.Fast.Daemon.Pki.Mesh;
 /// <summary>Parses SPIFFE URIs. The path is split before it is unescaped, so a name may contain a slash.</summary>
 internal static class SpiffeParser
 {
+    private const string FormatError = "SPIFFE ID is not in the expected format: ";
+
+    /// <summary>Returns whether an error, perhaps from a server, means that a URI's path is that of no identity.</summary>
+    public static bool IsFormatError(string error) => error.Contains(FormatError, StringComparison.Ordinal);
+
     public static bool TryParse(string uri, out SpiffeId? id, out string? error)
     {
         id = null;
@@ -37,7 +42,7 @@ internal static class SpiffeParser
         }
 
         id = FromParts(host, parts);
-        error = id is null ? $"SPIFFE ID is not in the expected format: {uri}" : null;
+        error = id is null ? FormatError + uri : null;
         return id is not null;
     }
 

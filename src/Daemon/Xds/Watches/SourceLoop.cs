@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Pki.Mesh;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Methods;
 
@@ -42,7 +43,8 @@ internal sealed class SourceLoop(ISourceSink sink, TimeProvider time, Cancellati
 
     /// <summary>Returns whether the error is about the query itself. Any other error may be an outage.</summary>
     private static bool RejectsQuery(string error) =>
-        RpcErrors.IsTokenNotFound(error) || PrimaryRouting.IsMeshDisabled(error) || DiscoveryChainMethods.IsCompileError(error);
+        RpcErrors.IsTokenNotFound(error) || PrimaryRouting.IsMeshDisabled(error) || DiscoveryChainMethods.IsCompileError(error)
+        || SpiffeParser.IsFormatError(error);
 
     /// <returns>Whether the last value was replaced.</returns>
     private bool HandleError(string error, bool hasValue)

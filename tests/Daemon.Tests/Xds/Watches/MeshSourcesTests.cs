@@ -78,6 +78,17 @@ public sealed class MeshSourcesTests(MeshSourcesTests.Cluster cluster) : IClassF
         Assert.Contains(routes.State.TakeResponse(routes.Read)!.Resources, static resource => resource.Name == "db");
     }
 
+    [Theory]
+    [InlineData("server")]
+    [InlineData("client")]
+    public async Task Certificate_for_a_name_with_a_slash_is_rejected_instead_of_loading(string kind)
+    {
+        var leaf = new LeafQuery("team/reports");
+        using MeshWatch<string> state = (kind == "server" ? Server : Client)
+            .Watch(new Formula("leaf", snapshot => snapshot.IsRejected(leaf) ? "rejected" : snapshot.Get(leaf)?.Service));
+        await Until.True(() => state.Value == "rejected");
+    }
+
     [Fact]
     public async Task A_narrowed_token_does_not_get_the_next_change()
     {
