@@ -70,6 +70,26 @@ public sealed partial class DeniedPathTests : IDisposable
     }
 
     [Theory]
+    [InlineData("/files/%25", "/files/%25 /files/%252e", "/files/%C3%9C /files/%5Bx%5D")]
+    [InlineData("/a:%252", "/a:%252F /a%3a%252F", "/a:%20b /a%3A%2Bb")]
+    [InlineData("/a/%25%32", "/a/%252F", "/a/%20b")]
+    public void Denied_prefix_that_ends_with_an_escaped_percent_sign_covers_no_other_escape(string prefix, string denied, string allowed)
+    {
+        JsonNode rules = Build(defaultAllow: true, new IntentionPermission("deny", new() { PathPrefix = prefix }));
+        Assert.All(denied.Split(' '), each => Assert.False(IsAllowed(rules, each)));
+        Assert.All(allowed.Split(' '), each => Assert.True(IsAllowed(rules, each)));
+    }
+
+    [Theory]
+    [InlineData("/50%25", false, "/50(?:%|%25)")]
+    [InlineData("/50%252", false, "/50(?:%|%25)2")]
+    [InlineData("/50%", true, "/50(?:%|%25).*")]
+    [InlineData("/50%25x", true, "/50(?:%|%25)x.*")]
+    [InlineData("/50%252/", true, "/50(?:%|%25)2/.*")]
+    public void Percent_sign_elsewhere_may_be_unescaped(string path, bool isPrefix, string expected) =>
+        Assert.Equal([expected], PathSpellings.CreatePatterns(path, isPrefix));
+
+    [Theory]
     [InlineData(true, true)]
     [InlineData(true, false)]
     [InlineData(false, true)]

@@ -26,7 +26,7 @@ internal static class PathSpellings
     /// <returns>Empty if <see cref="RequestPaths.Normalize"/> yields the only spelling.</returns>
     public static List<string> CreatePatterns(string path, bool isPrefix)
     {
-        List<Spelling> spellings = Spell(path);
+        List<Spelling> spellings = Spell(path, isPrefix);
         if (Join(spellings) == Matchers.EscapeRegex(RequestPaths.Normalize(path))) return [];
 
         List<string> patterns = [];
@@ -45,7 +45,7 @@ internal static class PathSpellings
     private static string Join(List<Spelling> spellings) => string.Concat(spellings.Select(static spelling => spelling.Pattern));
 
     /// <summary>Returns the spellings of each byte of the decoded path.</summary>
-    private static List<Spelling> Spell(string path)
+    private static List<Spelling> Spell(string path, bool isPrefix)
     {
         List<Spelling> spellings = [];
         for (ReadOnlySpan<byte> rest = Encoding.UTF8.GetBytes(path); !rest.IsEmpty;)
@@ -61,6 +61,8 @@ internal static class PathSpellings
                 '/' or '\\' or '?' or '#' => Spelling.Escaped(value),
                 '%' when rest is [var high, var low, ..] && char.IsAsciiHexDigit((char)high) && char.IsAsciiHexDigit((char)low) =>
                     Spelling.Escaped(value),
+                // A bare percent sign at the end of a prefix would also match the start of other escapes.
+                '%' when isEscape && isPrefix && IsAtMostOneHexDigit(rest) => Spelling.Escaped(value),
                 _ when RequestPaths.IsUnreserved(value) => Spelling.Literal(value),
                 _ when RequestPaths.NeedsEscape(value) => Spelling.Escaped(value),
                 _ => Spelling.Either(value, value),
@@ -69,6 +71,14 @@ internal static class PathSpellings
 
         return spellings;
     }
+
+    private static bool IsAtMostOneHexDigit(ReadOnlySpan<byte> path) => path.Length switch
+    {
+        0 => true,
+        1 => char.IsAsciiHexDigit((char)path[0]),
+        RequestPaths.EscapeLength => RequestPaths.TryReadEscape(path, out byte decoded) && char.IsAsciiHexDigit((char)decoded),
+        _ => false,
+    };
 
     /// <param name="Instructions">The size of the pattern in an RE2 program.</param>
     private readonly record struct Spelling(string Pattern, int Instructions)
