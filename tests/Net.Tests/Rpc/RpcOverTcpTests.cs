@@ -152,6 +152,25 @@ public sealed class RpcOverTcpTests : AsyncDisposableTest
     }
 
     [Fact]
+    public async Task Drain_does_not_deliver_the_error_of_a_call_that_it_cancels()
+    {
+        // The method replies on the thread that cancels it.
+        await using var server = new LoopbackServer(null, TestMethods.Bytes("Test.Gated", RpcScheduling.Inline, static (_, stopping) =>
+        {
+            var result = new TaskCompletionSource<RpcResult<byte[]>>();
+            stopping.Register(() => result.SetResult(RpcResult<byte[]>.Fail(RpcErrors.Canceled)));
+            return new(result.Task);
+        }));
+        Task<RpcResponse<byte[]>> running = _pool.CallAsync(server.Address, _gated, [1]).AsTask();
+        await Until.True(() => server.UnderTest.Server.InFlight == 1, "the call runs");
+
+        await server.UnderTest.Server.DrainAsync(TimeSpan.FromMilliseconds(50)).InTimeAsync();
+
+        Assert.Equal("rpc error making call: EOF", (await running.InTimeAsync()).Error);
+        await Until.True(() => server.UnderTest.Server.InFlight == 0, "the call sees its cancellation");
+    }
+
+    [Fact]
     public async Task A_refused_dial_names_its_cause()
     {
         System.Net.IPEndPoint endPoint = Loopback.ClosedPort();

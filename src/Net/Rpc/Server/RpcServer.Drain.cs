@@ -78,9 +78,10 @@ public sealed partial class RpcServer
         YamuxSession[] sessions = [.. _sessions.Keys];
         foreach (YamuxSession session in sessions) session.GoAway();
         foreach (RpcChannel channel in SnapshotChannels()) channel.Wake();
-        await _stopping.CancelAsync().ConfigureAwait(false);
         foreach (YamuxSession session in sessions) await session.CloseAsync().ConfigureAwait(false);
         foreach (RpcChannel channel in SnapshotChannels()) channel.Abort();
+        // Must come last: callers retry a read whose stream has closed, but the error of a cancelled method would be final.
+        await _stopping.CancelAsync().ConfigureAwait(false);
     }
 
     /// <summary>Returns false if the phase was already reached, because the server can be disposed during a drain.</summary>
