@@ -26,7 +26,7 @@ public sealed class TcpConnectionTests : IDisposable
     {
         (TcpConnection near, TcpConnection far) = await PairAsync(tls: false);
         await near.Stream.WriteAsync(new byte[1000]);
-        await Until.True(() => near.GetSendProgress() is { Written: 1000, Acknowledged: 1000 or 1001, HasUnsent: false });
+        await Until.True(() => near.GetSendProgress() is (1000, 1000, HasUnsent: false) or (1001, 1001, HasUnsent: false));
         await far.DisposeAsync();
         await near.DisposeAsync();
         Assert.Equal(default, near.GetSendProgress());
