@@ -5,6 +5,9 @@ namespace Consul.Fast.Net.Platform;
 /// <summary>Operations on this process, and the creation of child processes.</summary>
 public interface IProcessCalls
 {
+    /// <summary>Whether the parent is known to be process 1, which in a container forwards its signals to this process.</summary>
+    bool IsChildOfInit { get; }
+
     /// <summary>
     /// Prepares this process. Must be called first, before any file is opened or signal is handled. In Linux's process 1, it runs the
     /// command line in a child instead, and does not return.

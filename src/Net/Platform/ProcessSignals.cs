@@ -13,6 +13,7 @@ public sealed class ProcessSignals : IDisposable
 
     private readonly Channel<PosixSignal> _caught = Channel.CreateUnbounded<PosixSignal>();
     private readonly TaskCompletionSource _disposed = new();
+    private readonly DuplicateSignals? _duplicates = CurrentPlatform.Processes.IsChildOfInit ? new(TimeProvider.System) : null;
     private readonly List<IDisposable> _registrations;
 
     public ProcessSignals(params PosixSignal[] signals) =>
@@ -78,7 +79,7 @@ public sealed class ProcessSignals : IDisposable
     private PosixSignalRegistration Register(PosixSignal source, PosixSignal reported) => PosixSignalRegistration.Create(source, context =>
     {
         context.Cancel = true;
-        _caught.Writer.TryWrite(reported);
+        if (_duplicates?.IsDuplicate(reported) != true) _caught.Writer.TryWrite(reported);
         // Windows ends the process when the handler of these events returns, or else after a few seconds.
         if (OperatingSystem.IsWindows() && source is PosixSignal.SIGHUP or PosixSignal.SIGTERM) _disposed.Task.Wait();
     });

@@ -6,6 +6,8 @@ namespace Consul.Fast.Net.Platform.Linux;
 
 internal sealed partial class LinuxProcessCalls : IProcessCalls
 {
+    public bool IsChildOfInit => GetParentId() == 1;
+
     public void Initialize()
     {
         StandardStreams.ReplaceClosed();
@@ -58,6 +60,9 @@ internal sealed partial class LinuxProcessCalls : IProcessCalls
         string message = $"{args[0]}: {GoErrors.SystemText(error)}";
         throw error == ErrorNoEntry ? new FileNotFoundException(message) : new IOException(message);
     }
+
+    [LibraryImport("libc", EntryPoint = "getppid")]
+    private static partial int GetParentId();
 
     [LibraryImport("libc", EntryPoint = "madvise")]
     private static partial int Advise(nuint start, nuint length, int advice);

@@ -7,6 +7,8 @@ internal sealed class PortableProcessCalls : IProcessCalls
     /// <summary>How long a program may take to react to a Ctrl-C that also reached this process.</summary>
     private static readonly TimeSpan s_interruptGrace = TimeSpan.FromSeconds(5);
 
+    public bool IsChildOfInit => false;
+
     public void Initialize() => PortableFileCalls.EnableLocking();
 
     public bool IsOutputRead() => true;
