@@ -21,6 +21,7 @@ internal sealed class CheckTls(TlsContext agent)
         return new ProbeTls(type.TlsServerName.Length > 0 ? type.TlsServerName : name ?? "", type.TlsSkipVerify, protocol)
         {
             Agent = name is null ? null : agent,
+            IsLenient = true,
         };
     }
 }

@@ -4,6 +4,7 @@ using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Consul.Fast.Net.Platform;
 using Consul.Fast.Net.Tls;
 
 namespace Consul.Fast.Daemon.Outbound;
@@ -26,6 +27,12 @@ internal sealed record ProbeTls(string ServerName, bool SkipVerify, SslApplicati
     /// <summary>The certificate to present if <see cref="Agent"/> is not set; null for none.</summary>
     public SslStreamCertificateContext? ClientCertificate { get; init; }
 
+    /// <summary>
+    /// Whether to accept the servers that Consul's checks accept: those with Go's older cipher suites, unless suites are configured, and
+    /// those whose chain has any certificate of the system's store, unless CAs are configured. Only for checks and watch handlers.
+    /// </summary>
+    public bool IsLenient { get; init; }
+
     private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1";
     private const string SubjectAlternativeName = "2.5.29.17";
 
@@ -46,10 +53,12 @@ internal sealed record ProbeTls(string ServerName, bool SkipVerify, SslApplicati
         // A resumed session has the certificate of its first handshake, not the one that the server presents now.
         options.AllowTlsResume = false;
         options.ApplicationProtocols = Protocol is { } protocol ? [protocol] : null;
+        if (IsLenient) options.CipherSuitesPolicy ??= CompatibleCipherSuites.Policy;
         Restrict(options.CertificateChainPolicy!);
+        bool trustsNonRoots = IsLenient && options.CertificateChainPolicy!.TrustMode == X509ChainTrustMode.System;
         options.RemoteCertificateValidationCallback = (_, certificate, chain, _) =>
         {
-            if (!SkipVerify) problem = VerifyCertificate(certificate as X509Certificate2, chain, name);
+            if (!SkipVerify) problem = VerifyCertificate(certificate as X509Certificate2, chain, name, trustsNonRoots);
             return problem is null;
         };
         using Deadline handshake = deadline.Within(HandshakeMax);
@@ -98,24 +107,27 @@ internal sealed record ProbeTls(string ServerName, bool SkipVerify, SslApplicati
     /// <summary>
     /// Verifies the server's certificate. Returns an error worded like Go's TLS library, or null if the server is trusted.
     /// </summary>
-    private string? VerifyCertificate(X509Certificate2? certificate, X509Chain? chain, string name)
+    /// <param name="trustsNonRoots">Whether every certificate in the system's store is a trust anchor.</param>
+    private string? VerifyCertificate(X509Certificate2? certificate, X509Chain? chain, string name, bool trustsNonRoots)
     {
         if (certificate is null || chain is null) return "tls: received empty certificates message";
         foreach (X509ChainStatus status in chain.ChainStatus)
         {
-            if (status.Status != X509ChainStatusFlags.NoError && !IsRootMissedOnly(status, chain)) return Text(status, chain);
+            if (status.Status != X509ChainStatusFlags.NoError && !IsRootMissedOnly(status, chain, trustsNonRoots))
+                return Text(status, chain);
         }
 
         return IPAddress.TryParse(name, out IPAddress? address) ? AddressError(certificate, address) : FindNameError(certificate, name);
     }
 
     /// <summary>
-    /// Returns whether the chain only lacks a trusted root but contains a configured CA. Configured CAs need not be roots, which .NET's
+    /// Returns whether the chain only lacks a trusted root but contains a trust anchor. Configured CAs need not be roots, which .NET's
     /// chain validation does not allow for.
     /// </summary>
-    private bool IsRootMissedOnly(X509ChainStatus status, X509Chain chain) =>
+    private bool IsRootMissedOnly(X509ChainStatus status, X509Chain chain, bool trustsNonRoots) =>
         status.Status is X509ChainStatusFlags.PartialChain or X509ChainStatusFlags.UntrustedRoot
-        && chain.ChainElements.Any(element => Agent?.IsCa(element.Certificate) ?? IsCa(element.Certificate));
+        && chain.ChainElements.Any(element => trustsNonRoots
+            ? SystemTrustStore.ContainsNonRoot(element.Certificate) : Agent?.IsCa(element.Certificate) ?? IsCa(element.Certificate));
 
     /// <summary>Compares the raw certificate bytes, because an issuer and serial number can be forged.</summary>
     private bool IsCa(X509Certificate2 certificate) =>

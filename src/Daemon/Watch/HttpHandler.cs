@@ -43,7 +43,7 @@ internal sealed class HttpHandler(HttpHandlerConfig config, ProbeClient web, ILo
 
     private async Task SendAsync(ProbeRequest request, Deadline deadline)
     {
-        var tls = new ProbeTls("", config.TlsSkipVerify);
+        var tls = new ProbeTls("", config.TlsSkipVerify) { IsLenient = true };
         using ProbeExchange exchange = await web.SendAsync(request, tls, followsRedirects: true, deadline).ConfigureAwait(false);
         var output = new TailBuffer(OutputBytes);
         try

@@ -14,6 +14,9 @@ public static class PlatformTls
 
     public static bool UsesOpenSsl => OperatingSystem.IsLinux();
 
+    /// <summary>Returns whether the default cipher suites are .NET's short list, rather than the choice of the host. Slow.</summary>
+    internal static bool UsesRuntimeCipherSuites() => OperatingSystem.IsLinux() && !OpenSslPolicy.MaySelectCipherSuites();
+
     /// <summary>Removes TLS 1.3 on macOS, where .NET cannot serve it, unless no other version remains.</summary>
     [SuppressMessage("Security", "CA5398", Justification = "Narrows the versions that the operator has configured.")]
     public static SslProtocols Restrict(SslProtocols versions)

@@ -1,9 +1,10 @@
+using System.Security.Cryptography.X509Certificates;
 using Consul.Fast.Net.Platform.Linux;
 
 namespace Consul.Fast.Net.Platform;
 
 /// <summary>
-/// Selects the files from which .NET reads the system's CAs on Linux. Child processes are not affected. Call these methods before the
+/// Selects the files from which .NET reads the system's CAs on Linux. Child processes are not affected. Change the selection before the
 /// process starts a thread or verifies a certificate.
 /// </summary>
 public static class SystemTrustStore
@@ -24,6 +25,24 @@ public static class SystemTrustStore
         if (!OperatingSystem.IsLinux()) return;
         NativeEnvironment.Override(FileVariable, "");
         NativeEnvironment.Override(DirectoryVariable, "");
+    }
+
+    /// <summary>
+    /// Returns whether the store has a certificate that is not a root. .NET uses those only to complete a chain. Always false on other
+    /// systems, whose store of intermediates implies no trust.
+    /// </summary>
+    public static bool ContainsNonRoot(X509Certificate2 certificate)
+    {
+        ArgumentNullException.ThrowIfNull(certificate);
+        if (!OperatingSystem.IsLinux()) return false;
+        using var store = new X509Store(StoreName.CertificateAuthority, StoreLocation.LocalMachine, OpenFlags.ReadOnly);
+        bool isFound = false;
+        foreach (X509Certificate2 stored in store.Certificates)
+        {
+            using (stored) isFound |= stored.RawDataMemory.Span.SequenceEqual(certificate.RawDataMemory.Span);
+        }
+
+        return isFound;
     }
 
     /// <summary>Replaces the default paths of a linked OpenSSL, which are those of the build host, with this host's.</summary>
