@@ -5,6 +5,7 @@ using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Telemetry;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Gossip.Node;
+using Consul.Fast.Net.Metrics;
 using Consul.Fast.Net.Tasks;
 using Consul.Fast.Net.Transport;
 using Microsoft.Extensions.Logging;
@@ -73,6 +74,8 @@ internal sealed class GossipPools : IAsyncDisposable
 
     public INetwork Network { get; init; } = SystemNetwork.Instance;
 
+    public IMetrics Metrics { get; init; } = NoMetrics.Instance;
+
     /// <summary>Resolves cloud auto-join entries for <see cref="DeferredLeave"/>; null to skip them.</summary>
     public IServerDiscovery? Discovery { get; init; }
 
@@ -118,7 +121,7 @@ internal sealed class GossipPools : IAsyncDisposable
             Member self = LocalMember.CreateWan(_config, LocalMember.Create(_config, rpcPort));
             self = self with { Tags = WithOptional(WithCluster([.. self.Tags, .. portTags ?? []], cluster), optional) };
             GossipNodeOptions wan = PoolOptions.Wan(_config, self) with { Network = Network, KeyringChanged = _wanKeys?.Changed };
-            wanPort = await StartAsync(_wan, wan, _wanLogger, "WAN Serf");
+            wanPort = await StartAsync(_wan, wan with { Metrics = Metrics }, _wanLogger, "WAN Serf");
             WanEvents.Start(_wan.Events);
         }
 
@@ -127,7 +130,7 @@ internal sealed class GossipPools : IAsyncDisposable
         local = local with { Tags = WithOptional(WithCluster(local.Tags, cluster), optional) };
         GossipNodeOptions lan = PoolOptions.Lan(_config, local, _border) with { Network = Network, KeyringChanged = _lanKeys?.Changed };
         var former = new FormerPool(lan with { Keyring = _lanKeys?.Keys }, _lanLogger);
-        await StartAsync(_lan, lan, _lanLogger, _config.Server.Enabled ? "LAN Serf" : "lan serf", former);
+        await StartAsync(_lan, lan with { Metrics = Metrics }, _lanLogger, _config.Server.Enabled ? "LAN Serf" : "lan serf", former);
         Gate = new JoinGate(_lan, former, _lastServers, DeferredLeave, _time, _lanLogger);
         LanEvents.MemberChanged += Gate.OnMemberEvent;
         Rejoining = BackgroundTask.SuperviseAsync("rejoin", Gate.RejoinAsync, _time, _logger, _stop.Token);

@@ -82,6 +82,11 @@ internal interface IGossipOutput
     /// <summary>Reports a warning to be logged.</summary>
     void Warn(in Warning warning);
 
+    void Record(GossipMetric metric, double value = 1)
+    {
+        // Metrics have no effect on the protocol.
+    }
+
     /// <summary>Reports that this node lost a name conflict and must shut down.</summary>
     void NameConflictLost();
 }

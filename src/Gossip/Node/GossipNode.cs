@@ -73,7 +73,8 @@ public sealed class GossipNode : IGossipPool, IAsyncDisposable
         try
         {
             IPEndPoint advertised = GetAdvertised(options, acceptor.LocalEndPoint);
-            if (options.SnapshotPath is { } path) snapshot = Snapshot.Open(path, options.RejoinAfterLeave, logger, options.Network.Time);
+            if (options.SnapshotPath is { } path)
+                snapshot = Snapshot.Open(path, options.RejoinAfterLeave, logger, options.Network.Time, options.Metrics);
             ProtocolVersions events = options.EventVersions;
             GossipCoreSettings settings = new(
                 options.Swim, options.Serf, Encoding.UTF8.GetBytes(options.Name), AddressConversion.From(advertised), meta,

@@ -2,6 +2,7 @@ using System.Net;
 using Consul.Fast.Gossip.Core.Options;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Gossip.Wire.Security;
+using Consul.Fast.Net.Metrics;
 using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Gossip.Node;
@@ -26,6 +27,9 @@ public sealed record GossipNodeOptions
 
     /// <summary>The network, whose clock also drives the protocol.</summary>
     public INetwork Network { get; init; } = SystemNetwork.Instance;
+
+    /// <summary>Receives the metrics that cannot be derived from the node's events and statistics. Must not block.</summary>
+    public IMetrics Metrics { get; init; } = NoMetrics.Instance;
 
     public SwimOptions Swim { get; init; } = SwimOptions.ConsulLan;
 

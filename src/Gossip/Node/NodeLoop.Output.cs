@@ -49,7 +49,11 @@ internal sealed partial class NodeLoop : IGossipOutput
 
     void IGossipOutput.Add(in Dead message) => _writer.Add(message);
 
-    void IGossipOutput.AddUser(ReadOnlyMemory<byte> message) => _writer.AddUser(message.Span);
+    void IGossipOutput.AddUser(ReadOnlyMemory<byte> message)
+    {
+        if (_head.Urgency != Urgency.Response) _options.Metrics.AddSample("serf.msgs.sent", message.Length);
+        _writer.AddUser(message.Span);
+    }
 
     void IGossipOutput.EndPacket()
     {
@@ -111,6 +115,7 @@ internal sealed partial class NodeLoop : IGossipOutput
                 break;
         }
 
+        _metrics.OnMemberChanged(notice.Change, member.Name);
         _events.Add(new MemberEvent((MemberEventKind)notice.Change, member));
     }
 
@@ -158,6 +163,8 @@ internal sealed partial class NodeLoop : IGossipOutput
         _joinFailures.Remove(completion.Token);
         if (_commands.Remove(completion.Token, out TaskCompletionSource<Completion>? command)) command.TrySetResult(completion);
     }
+
+    void IGossipOutput.Record(GossipMetric metric, double value) => _metrics.Record(metric, value);
 
     void IGossipOutput.Warn(in Warning warning)
     {

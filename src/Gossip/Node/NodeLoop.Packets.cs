@@ -103,6 +103,7 @@ internal sealed partial class NodeLoop
     /// <param name="raw">The Serf type byte and message body.</param>
     private void DispatchUser(ReadOnlyMemory<byte> raw)
     {
+        _options.Metrics.AddSample("serf.msgs.received", raw.Length);
         switch ((SerfMessageType)raw.Span[0])
         {
             case SerfMessageType.Leave:

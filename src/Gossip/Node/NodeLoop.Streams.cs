@@ -24,6 +24,7 @@ internal sealed partial class NodeLoop
     /// <summary>Reads a stream's single request and replies to it. Connection errors propagate to the caller.</summary>
     public async Task ServeStreamAsync(TcpConnection connection)
     {
+        _options.Metrics.IncrCounter("memberlist.tcp.accept");
         using var limit = new TimeoutSource(_options.Swim.StreamTimeout, _time, _stop.Token);
         using GossipCipher? cipher = NewCipher();
         using StreamMessageReader reader = new(_wire, cipher, isReply: false);
@@ -43,6 +44,7 @@ internal sealed partial class NodeLoop
 
         if (response.IsEmpty) return;
         limit.CancelAfter(_options.Swim.StreamTimeout);
+        _options.Metrics.IncrCounter("memberlist.tcp.sent", response.Length);
         await connection.Stream.WriteAsync(response, limit.Token);
     }
 
@@ -98,6 +100,7 @@ internal sealed partial class NodeLoop
     /// <returns>Whether the stream succeeded.</returns>
     private async Task<bool> RunStreamAsync(OutgoingStream stream)
     {
+        long start = _time.GetTimestamp();
         string? error;
         try
         {
@@ -114,6 +117,8 @@ internal sealed partial class NodeLoop
             error = CloseReason.FromException(exception).Text;
         }
 
+        if (stream.Kind == StreamKind.PushPull)
+            _options.Metrics.AddSample("memberlist.pushPullNode", _time.GetElapsedTime(start).TotalMilliseconds);
         if (error is null || _stopped) return error is null;
         Log.StreamFailed(_logger, stream.Target, error);
         if (stream.Kind == StreamKind.PushPull) _inbox.Add(new LoopCall<bool>(() => Fail(stream, error)));
@@ -129,6 +134,8 @@ internal sealed partial class NodeLoop
             limit.CancelAfter(stream.Timeout);
             ReadOnlyMemory<byte> request =
                 stream.Kind == StreamKind.Ping ? stream.Request : await await OnLoop(() => EncodePushPullAsync(stream));
+            if (stream.Kind == StreamKind.PushPull) _options.Metrics.IncrCounter("memberlist.tcp.connect");
+            _options.Metrics.IncrCounter("memberlist.tcp.sent", request.Length);
             using GossipCipher? cipher = NewCipher();
             using StreamMessageReader reader = new(_wire, cipher, isReply: true);
             string action = "write";

@@ -32,6 +32,7 @@ internal sealed partial class NodeLoop : IThreadPoolWorkItem, IAsyncDisposable
 
     private readonly GossipNodeOptions _options;
     private readonly ILogger _logger;
+    private readonly NodeMetrics _metrics;
     private readonly IDatagramEndpoint _endpoint;
     private readonly WireSettings _wire;
     private readonly GossipCipher? _cipher;
@@ -68,6 +69,7 @@ internal sealed partial class NodeLoop : IThreadPoolWorkItem, IAsyncDisposable
         _time = options.Network.Time;
         _start = _time.GetTimestamp();
         _logger = logger;
+        _metrics = new NodeMetrics(options.Metrics, _time);
         _endpoint = endpoint;
         _snapshot = snapshot;
         _wake = Wake;
@@ -231,6 +233,8 @@ internal sealed partial class NodeLoop : IThreadPoolWorkItem, IAsyncDisposable
             _core.OnPingNotSent(Now, seqNo, isLocalError);
             _sender.Flush();
         }
+
+        _metrics.OnPacketsSent();
     }
 
     private void OnTimer()

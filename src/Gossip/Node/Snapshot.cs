@@ -1,7 +1,9 @@
+using System.Diagnostics;
 using System.Net;
 using System.Text;
 using Consul.Fast.Gossip.Core.Options;
 using Consul.Fast.Net;
+using Consul.Fast.Net.Metrics;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Gossip.Node;
@@ -23,6 +25,7 @@ internal sealed class Snapshot : IAsyncDisposable
     private readonly string _path;
     private readonly ILogger _logger;
     private readonly TimeProvider _time;
+    private readonly IMetrics _metrics;
 
     /// <summary>Guards the recorded changes. Must be held only briefly, because it blocks the loop.</summary>
     private readonly Lock _noteGate = new();
@@ -43,11 +46,12 @@ internal sealed class Snapshot : IAsyncDisposable
     private bool _isClosed;
     private long? _rejectedAt;
 
-    private Snapshot(string path, bool rejoinAfterLeave, ILogger logger, TimeProvider time)
+    private Snapshot(string path, bool rejoinAfterLeave, ILogger logger, TimeProvider time, IMetrics metrics)
     {
         _path = path;
         _logger = logger;
         _time = time;
+        _metrics = metrics;
         int skipped = 0;
         _file = SnapshotFile.Open(path, line =>
         {
@@ -72,8 +76,8 @@ internal sealed class Snapshot : IAsyncDisposable
     /// <summary>Replays the snapshot file, if it exists, and opens it for appending.</summary>
     /// <param name="rejoinAfterLeave">Whether to ignore a leave recorded in the file.</param>
     /// <exception cref="IOException">The file cannot be read or written.</exception>
-    public static Snapshot Open(string path, bool rejoinAfterLeave, ILogger logger, TimeProvider? time = null) =>
-        new(path, rejoinAfterLeave, logger, time ?? TimeProvider.System);
+    public static Snapshot Open(string path, bool rejoinAfterLeave, ILogger logger, TimeProvider? time = null, IMetrics? metrics = null) =>
+        new(path, rejoinAfterLeave, logger, time ?? TimeProvider.System, metrics ?? NoMetrics.Instance);
 
     /// <summary>Records a member. The first peer is written immediately: a node that crashes without one cannot rejoin.</summary>
     public void Alive(string name, IPEndPoint address)
@@ -182,7 +186,13 @@ internal sealed class Snapshot : IAsyncDisposable
             alive = _content.Alive.Count;
         }
 
-        if (lines.Length > 0) _file.Append(lines);
+        if (lines.Length > 0)
+        {
+            long start = Stopwatch.GetTimestamp();
+            _file.Append(lines);
+            _metrics.MeasureSince("serf.snapshot.appendLine", start);
+        }
+
         if (!hasLeft && _file.Length > Math.Max(BytesMin, (long)BytesPerNode * alive)) Rewrite();
     }
 
@@ -204,6 +214,8 @@ internal sealed class Snapshot : IAsyncDisposable
             _pending.Clear();
         }
 
+        long start = Stopwatch.GetTimestamp();
         _file.Replace(lines);
+        _metrics.MeasureSince("serf.snapshot.compact", start);
     }
 }

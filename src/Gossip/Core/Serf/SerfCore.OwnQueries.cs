@@ -45,7 +45,13 @@ internal sealed partial class SerfCore
 
         if (query.Deadline < _context.Now) return;
         bool isAck = (response.Flags & QueryFlags.Ack) != 0;
-        if (isAck ? !query.TryAck(response.From.Span) : !query.TryAddResponder(response.From.Span)) return;
+        if (isAck ? !query.TryAck(response.From.Span) : !query.TryAddResponder(response.From.Span))
+        {
+            _context.Output.Record(isAck ? GossipMetric.DuplicateQueryAck : GossipMetric.DuplicateQueryResponse);
+            return;
+        }
+
+        _context.Output.Record(isAck ? GossipMetric.QueryAck : GossipMetric.QueryResponse);
         if (isAck)
         {
             if (query.Purpose == QueryPurpose.Application) _context.Output.QueryAck(query.Id, response.From);

@@ -56,6 +56,7 @@ internal sealed partial class SerfCore
         if (query.LTime < _queryMinTime || IsTooOld(query.LTime, _queryClock.Time, _queries.Size)) return false;
         QueryId id = new(query.LTime, query.Id);
         if (!_queries.TryAdd(id)) return false;
+        _context.Output.Record(GossipMetric.Query);
         bool passOn = (query.Flags & QueryFlags.NoBroadcast) == 0;
         if (!MatchesFilters(query)) return passOn;
         OpenQuery open = new(id, query.Addr, query.SourceNode.ToArray(), query.RelayFactor, _context.Now + query.Timeout);

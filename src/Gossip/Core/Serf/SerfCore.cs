@@ -115,7 +115,16 @@ internal sealed partial class SerfCore : ISwimUpper
         if (!_context.Serf.Coordinates || !_context.Codec.TryDecodePingPayload(payload.Span, out VivaldiCoordinate other)) return;
         ref int handle = ref _members[slot].Coordinate;
         if (handle == MemberSlot.None) handle = _peerCoordinates.Rent();
-        if (_vivaldi.TryUpdate(ref _peerCoordinates[handle], other, roundTrip)) EncodeOwnCoordinate();
+        VivaldiCoordinate before = _vivaldi.Own;
+        if (!_vivaldi.TryUpdate(ref _peerCoordinates[handle], other, roundTrip))
+        {
+            _context.Output.Record(GossipMetric.CoordinateRejected);
+            return;
+        }
+
+        if (roundTrip == TimeSpan.Zero) _context.Output.Record(GossipMetric.ZeroRoundTrip);
+        _context.Output.Record(GossipMetric.CoordinateAdjustment, CoordinateMath.DistanceSeconds(before, _vivaldi.Own) * 1000);
+        EncodeOwnCoordinate();
     }
 
     private void EncodeOwnCoordinate()

@@ -33,6 +33,8 @@ internal sealed class Suspicion
     /// <summary>The number of independent confirmations, excluding the original sender.</summary>
     public int Confirmations => _accuserCount - 1;
 
+    public bool LacksConfirmations => Confirmations < _expected;
+
     /// <summary>When the member is considered dead: the suspicion has timed out, and the required challenges have failed.</summary>
     public TimeSpan Deadline => DeclaredBy is null && _timeoutAt > _challengesFailAt ? _timeoutAt : _challengesFailAt;
 

@@ -29,6 +29,7 @@ internal sealed partial class SwimCore
             return;
         }
 
+        _context.Output.Record(GossipMetric.SuspectApplied);
         _outbox.Announce(BroadcastKind.Suspect, slot, suspect.Incarnation, GetName(suspect.From));
         member.Incarnation = suspect.Incarnation;
         member.State = NodeState.Suspect;
@@ -60,6 +61,7 @@ internal sealed partial class SwimCore
         NodeIdentity identity = member.Identity;
         bool isOwn = suspicion.DeclaredBy is null;
         if (isOwn) _context.Warn(WarningKind.DeclaredFailed, identity.Name, identity.Address);
+        if (isOwn && suspicion.LacksConfirmations) _context.Output.Record(GossipMetric.DegradedTimeout);
         // A node that no other node has heard may be cut off itself. It spreads only the suspicion, because memberlist would accept its
         // dead message without a challenge.
         bool isCutOff = isOwn && _context.Swim.ChallengeSuspects && _lastHeardAt < member.Since;
@@ -83,6 +85,7 @@ internal sealed partial class SwimCore
             return;
         }
 
+        _context.Output.Record(GossipMetric.DeadApplied);
         bool isVoluntary = IsVoluntary(dead);
         byte[] from = isVoluntary ? member.Identity.Name : GetName(dead.From);
         NoticeKind notice = slot == SelfSlot ? NoticeKind.Departure : NoticeKind.None;

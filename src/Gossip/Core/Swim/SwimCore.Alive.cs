@@ -60,6 +60,7 @@ internal sealed partial class SwimCore
             return;
         }
 
+        _context.Output.Record(GossipMetric.AliveApplied);
         member.Identity = before.Updated(alive);
         member.Incarnation = alive.Incarnation;
         if (member.State != NodeState.Alive)

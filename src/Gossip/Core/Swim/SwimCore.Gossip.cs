@@ -13,6 +13,7 @@ internal sealed partial class SwimCore
     /// </summary>
     public void OnGossipTick()
     {
+        _context.Output.Record(GossipMetric.GossipRound);
         Span<int> picks = stackalloc int[Math.Min(FanOutMax, _context.Swim.GossipNodes)];
         int count = PickRandom(picks, new GossipTargetFilter(_context.Now, _context.Swim.GossipToTheDeadTime));
         foreach (int slot in picks[..count])

@@ -150,6 +150,7 @@ internal sealed partial class SwimCore
     {
         ref MemberSlot member = ref _members[slot];
         TimeSpan span = _awareness.Scale(_context.Swim.ProbeInterval);
+        if (_awareness.Score > 0) _context.Output.Record(GossipMetric.DegradedProbe);
         TimeSpan direct = _context.Swim.ProbeTimeout < span ? _context.Swim.ProbeTimeout : span;
         _probe = new Probe
         {
@@ -246,6 +247,7 @@ internal sealed partial class SwimCore
         _probe.Stage = ProbeStage.Idle;
         _context.Timers.Remove(ref _probe.Timer);
         _awareness.Apply(healthDelta);
+        _context.Output.Record(GossipMetric.ProbeTime, (_context.Now - _probe.SentAt).TotalMilliseconds);
     }
 
     private bool IsTargetThere() => ReferenceEquals(_members[_probe.Slot].Identity?.Name, _probe.Name);

@@ -27,9 +27,10 @@ internal static class ServerTokenResolvers
     {
         if (!routing.IsEnabled) return OpenAccess.Instance;
         ILogger logger = agent.Loggers.CreateLogger("agent.server.acl");
-        return new StartupTokenResolver(
+        var tokens = new StartupTokenResolver(
             CreateCaughtUp(agent, raft, readiness, routing, routes, logger), raft.Store, raft.Storage.Log, () => raft.Node.Status,
             CreateScratch, agent.MasterToken, logger);
+        return new TimedTokenResolver(tokens, agent.Metrics);
 
         (StateStore, LocalTokenResolver) CreateScratch()
         {
