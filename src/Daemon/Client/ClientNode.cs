@@ -60,7 +60,8 @@ internal sealed class ClientNode : IAgentRole
         if (config.Acl.Enabled)
         {
             var source = new ServerTokenSource(() => services, config.Node.Datacenter, config.Node.Datacenter);
-            Tokens = new RemoteTokenResolver(config, source, masterToken, time, metrics, loggers.CreateLogger("agent.client.acl"));
+            var remote = new RemoteTokenResolver(config, source, masterToken, time, metrics, loggers.CreateLogger("agent.client.acl"));
+            Tokens = new TimedTokenResolver(remote, metrics);
         }
 
         Services = AuditedServices.Wrap(services, audit, Tokens);

@@ -84,7 +84,12 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         _logger = context.Logging.CreateLogger("agent");
         _timers = new TimerWheel(context.Time);
         _discovery = new ServerDiscovery(DiscoveryEnvironment.ForProcess(context.Time));
-        _pools = new GossipPools(config, context.Time, context.Logging) { Network = context.Network, Discovery = _discovery };
+        _pools = new GossipPools(config, context.Time, context.Logging)
+        {
+            Network = context.Network,
+            Discovery = _discovery,
+            Metrics = context.Metrics,
+        };
         _join = CreateClusterJoin();
         _tokens = new TokenStore(_logger);
         _certificates = new AgentCertificates(context, _pools, () => _tokens.Agent, _timers);
