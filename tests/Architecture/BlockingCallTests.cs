@@ -85,7 +85,6 @@ public sealed class BlockingCallTests
         [("src/Daemon/Files/", Files)] = "the start, commands, and work queues",
         [("src/Daemon/Pools/ClusterIdentity.cs", Files)] = "the start, and once in the life of a server",
         [("src/Daemon/Pools/Joining/ClusterJoin.cs", Files)] = "the start",
-        [("src/Daemon/Pools/GossipPools.cs", Files)] = "the start",
         [("src/Daemon/Pools/KeyringFile.cs", Files)] = "the start, and an operator who changes a key",
         [("src/Daemon/Pools/UnconfirmedKey.cs", Files)] = "the start, then a work queue",
         [("src/Daemon/Outbound/ServicePorts.cs", Files)] = "a small file of every host, read once",

@@ -6,6 +6,7 @@ using Consul.Fast.Daemon.Telemetry;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Gossip.Node;
 using Consul.Fast.Net.Metrics;
+using Consul.Fast.Net.Platform;
 using Consul.Fast.Net.Tasks;
 using Consul.Fast.Net.Transport;
 using Microsoft.Extensions.Logging;
@@ -310,7 +311,7 @@ internal sealed class GossipPools : IAsyncDisposable
     {
         try
         {
-            if (options.SnapshotPath is { } path) Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+            if (options.SnapshotPath is { } path) PlatformFiles.CreateDirectory(Path.GetDirectoryName(path)!);
             if (former is not null) await CompleteDeferredLeaveAsync(former, options);
             return (await pool.StartAsync(options, logger)).Port;
         }
