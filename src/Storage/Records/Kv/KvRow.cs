@@ -8,8 +8,8 @@ namespace Consul.Fast.Storage.Records;
 /// content. The default value is not a row.
 /// </summary>
 /// <remarks>
-/// A packed row keeps its whole leaf alive. Code that retains a single row calls <see cref="ToEntry"/>, and code that builds a list calls
-/// <see cref="Detach"/>.
+/// A packed row keeps its whole leaf alive. Code that retains a single row calls <see cref="ToEntry"/> or <see cref="Detach()"/>, and code
+/// that builds a list calls <see cref="Detach(List{KvRow})"/>.
 /// </remarks>
 public readonly struct KvRow : IEquatable<KvRow>
 {
@@ -88,6 +88,9 @@ public readonly struct KvRow : IEquatable<KvRow>
 
         return rows;
     }
+
+    /// <summary>Returns an equal row that keeps at most twice its own size alive.</summary>
+    internal KvRow Detach() => IsPacked && ((byte[])_source).Length > 2 * Packed.Length ? new KvRow(Packed.Bytes.ToArray(), 0) : this;
 
     /// <summary>Returns the row as an object that references no leaf.</summary>
     public DirEntry ToEntry() => IsPacked ? DirEntryView.From(this).ToEntry() : Entry;

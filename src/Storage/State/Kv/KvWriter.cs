@@ -10,6 +10,12 @@ internal static class KvWriter
 {
     public const string MissingSession = "missing session";
 
+    /// <summary>
+    /// A recursive delete of more keys than this does not detach their rows. They fill all their leaves except the first and the last, so
+    /// copies would only double their memory.
+    /// </summary>
+    private const int DetachedRowsMax = 32;
+
     /// <summary>Stores the value, flags and TTL. Preserves the lock holder and takes the lock index from the request.</summary>
     /// <returns>The stored entry; the existing one if nothing changed.</returns>
     public static KvRow Set(StateEdit edit, ulong index, in DirEntryView request)
@@ -64,7 +70,7 @@ internal static class KvWriter
         edit.SetIndex(IndexNames.Tombstones, index);
         edit.KvIndex = index;
         edit.Changes.Add(WatchTable.Kv, existing.GetKeyArray());
-        edit.KvChanges.Add(new KvChange(index, existing, After: null));
+        edit.KvChanges.Add(new KvChange(index, existing.Detach(), After: null));
     }
 
     /// <returns>True if the key was deleted or did not exist; false if its modify index does not match.</returns>
@@ -85,7 +91,7 @@ internal static class KvWriter
         foreach (KvRow row in edit.Kv.WithPrefix(prefix))
         {
             Unlink(edit, row);
-            edit.KvChanges.Add(new KvChange(index, row, After: null));
+            edit.KvChanges.Add(new KvChange(index, count <= DetachedRowsMax ? row.Detach() : row, After: null));
         }
 
         edit.Kv.RemovePrefix(prefix);
@@ -157,7 +163,7 @@ internal static class KvWriter
         MoveLock(edit, key, existing?.Session ?? "", session);
         edit.KvIndex = index;
         edit.Changes.Add(WatchTable.Kv, key);
-        edit.KvChanges.Add(new KvChange(index, existing, stored));
+        edit.KvChanges.Add(new KvChange(index, existing?.Detach(), stored));
         return stored;
     }
 
