@@ -9,14 +9,27 @@ public static class KvStoreSize
     /// <summary>More than a row and its history record together need besides their keys and values.</summary>
     private const int OverheadMax = 1024;
 
-    /// <summary>Less than any row, so that a deletion without history always frees space.</summary>
-    private const int TombstoneBytes = 48;
+    /// <summary>What a tombstone needs besides its key. Less than a row, so that a deletion without history always frees space.</summary>
+    private const int TombstoneOverhead = 48;
+
+    /// <summary>
+    /// A command's tombstones count as growth only once all tombstones exceed this fraction of the store. A full store thus still accepts
+    /// a transaction that replaces keys, but not an endless series of them.
+    /// </summary>
+    private const int FreeTombstonesDivisor = 32;
 
     /// <summary>Returns the size of the keys with their tombstones and history. Does not walk them or allocate.</summary>
     public static long Measure(ClusterState state)
     {
         ArgumentNullException.ThrowIfNull(state);
-        return state.KvBytes + MeasureHistory(state) + ((long)state.Tables.Tombstones.Count * TombstoneBytes);
+        return state.KvBytes + MeasureHistory(state) + MeasureTombstones(state);
+    }
+
+    /// <summary>Returns the part of <see cref="Measure"/> that is tombstones.</summary>
+    public static long MeasureTombstones(ClusterState state)
+    {
+        ArgumentNullException.ThrowIfNull(state);
+        return MeasureTombstones(state.Tables.Tombstones.Count, state.Tables.TombstoneKeyBytes);
     }
 
     /// <summary>Returns the part of <see cref="Measure"/> that is history.</summary>
@@ -67,7 +80,15 @@ public static class KvStoreSize
         var edit = new StateEdit(state.Tables) { CommandIndex = index };
         RaftCommands.Apply(edit, index, command);
         long historyBytes = edit.KvChanges.TrueForAll(KeepsValue) ? 0 : MeasureHistoryGrowth(state, edit, index);
-        return new KvGrowth(edit.Kv.Freeze().Bytes - state.KvBytes, historyBytes);
+        return new KvGrowth(edit.Kv.Freeze().Bytes - state.KvBytes + MeasureTombstoneGrowth(state, edit), historyBytes);
+    }
+
+    private static long MeasureTombstones(int count, long keyBytes) => ((long)count * TombstoneOverhead) + keyBytes;
+
+    private static long MeasureTombstoneGrowth(ClusterState state, StateEdit edit)
+    {
+        long bytes = MeasureTombstones(edit.Tombstones.Count, edit.TombstoneKeyBytes);
+        return bytes <= Measure(state) / FreeTombstonesDivisor ? 0 : bytes - MeasureTombstones(state);
     }
 
     private static bool KeepsValue(KvChange change) =>
@@ -89,6 +110,6 @@ public static class KvStoreSize
 }
 
 /// <summary>The bytes that a command adds to the KV store; negative if it frees them.</summary>
-/// <param name="RowBytes">In the current keys, with their values, locks and TTLs.</param>
+/// <param name="RowBytes">In the current keys, with their values, locks and TTLs, and in tombstones.</param>
 /// <param name="HistoryBytes">In the history; 0 if no value changes, as when a TTL is renewed.</param>
 public readonly record struct KvGrowth(long RowBytes, long HistoryBytes);

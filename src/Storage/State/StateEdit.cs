@@ -22,6 +22,9 @@ internal sealed partial class StateEdit(StateTables tables)
 
     public ByteMapEdit<ulong> Tombstones { get; } = new(tables.Tombstones);
 
+    /// <summary>The total length of the keys in <see cref="Tombstones"/>, maintained by <see cref="TombstoneCommands"/>.</summary>
+    public long TombstoneKeyBytes { get; set; } = tables.TombstoneKeyBytes;
+
     public ByteMapEdit<Node> Nodes { get; } = new(tables.Nodes);
 
     public ByteMapEdit<byte[]> NodesById { get; } = new(tables.NodesById);
@@ -88,6 +91,7 @@ internal sealed partial class StateEdit(StateTables tables)
         Kv.Freeze(),
         KvBySession.Freeze(),
         Tombstones.Freeze(),
+        TombstoneKeyBytes,
         Nodes.Freeze(),
         NodesById.Freeze(),
         Services.Freeze(),
@@ -111,6 +115,7 @@ internal sealed partial class StateEdit(StateTables tables)
         Kv.Reset(version.Kv);
         KvBySession.Reset(version.KvBySession);
         Tombstones.Reset(version.Tombstones);
+        TombstoneKeyBytes = version.TombstoneKeyBytes;
         Nodes.Reset(version.Nodes);
         NodesById.Reset(version.NodesById);
         Services.Reset(version.Services);

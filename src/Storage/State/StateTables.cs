@@ -7,6 +7,7 @@ namespace Consul.Fast.Storage.State;
 /// <param name="Kv">By key.</param>
 /// <param name="KvBySession">Locked keys, by session ID and key.</param>
 /// <param name="Tombstones">Raft index of the deletion, by key or by deleted prefix.</param>
+/// <param name="TombstoneKeyBytes">The total length of the keys in <paramref name="Tombstones"/>.</param>
 /// <param name="Nodes">By name.</param>
 /// <param name="NodesById">The node's key in <paramref name="Nodes"/>, by the hex digits of the node ID.</param>
 /// <param name="Services">By node and service ID.</param>
@@ -26,6 +27,7 @@ internal sealed record StateTables(
     KvTable Kv,
     [property: Derived] ByteMap<byte[]> KvBySession,
     ByteMap<ulong> Tombstones,
+    long TombstoneKeyBytes,
     ByteMap<Node> Nodes,
     [property: Derived] ByteMap<byte[]> NodesById,
     ByteMap<NodeService> Services,
@@ -46,6 +48,7 @@ internal sealed record StateTables(
         KvTable.Empty,
         ByteMap<byte[]>.Empty,
         ByteMap<ulong>.Empty,
+        TombstoneKeyBytes: 0,
         ByteMap<Node>.Empty,
         ByteMap<byte[]>.Empty,
         ByteMap<NodeService>.Empty,

@@ -40,8 +40,8 @@ public sealed class StateSchemaTests
     {
         // Gives each table its own map, so that a map identifies its table.
         StateTables tables = StateTables.Empty with { };
-        PropertyInfo[] properties =
-            [.. typeof(StateTables).GetProperties().ExceptBy([nameof(StateTables.Generic), nameof(StateTables.Autopilot)], static property => property.Name)];
+        string[] others = [nameof(StateTables.Generic), nameof(StateTables.Autopilot), nameof(StateTables.TombstoneKeyBytes)];
+        PropertyInfo[] properties = [.. typeof(StateTables).GetProperties().ExceptBy(others, static property => property.Name)];
         foreach (PropertyInfo property in properties.Where(static property => property.PropertyType != typeof(KvTable)))
             property.SetValue(tables, Activator.CreateInstance(property.PropertyType, null, 0));
         SavedTables saved = SavedTables.Collect(tables);

@@ -12,7 +12,7 @@ internal static class KvLimits
     /// <summary>The flags with which Consul's clients mark the keys of a semaphore.</summary>
     public const ulong SemaphoreFlags = 0xe0f69a2baa414de0;
 
-    public const string TombstoneHint = "Each deletion leaves a tombstone, which counts for 15 minutes";
+    public const string TombstoneHint = "Each deletion leaves a tombstone, which a full store frees within two minutes";
 
     private const string StoreFull = "KV store is full";
 

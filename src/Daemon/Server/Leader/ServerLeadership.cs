@@ -41,8 +41,9 @@ internal sealed record ServerLeadership(
         var gateways = new GatewayStatusWriter(server, commands, logger);
         var marker = new RestoreMarker(server.Store, commands);
         var older = new OlderServerTracker(server.Levels, agent.Config.Server.InitialStateLevel, server.Time, logger);
+        var tombstones = new TombstoneReaper(server.Store, commands, server.Time, logger, server.Metrics) { Quota = server.KvQuota };
         var loop = new LeaderLoop(
-            raft.Node, sessions, new TombstoneReaper(server.Store, commands, server.Time, logger, server.Metrics), members, server.Time,
+            raft.Node, sessions, tombstones, members, server.Time,
             logger, server.Metrics, [older, marker, clusterId, grace, resultClock, expirer, pruner, .. routines, gateways, autopilot.Loop],
             server.Readiness);
         var guard = new ClusterGuard(

@@ -66,7 +66,7 @@ internal static class KvWriter
         if (edit.Kv.Get(key) is not { } existing) return;
         edit.Kv.Remove(key);
         Unlink(edit, existing);
-        edit.Tombstones.Set(key, index);
+        TombstoneCommands.Set(edit, key, index);
         edit.SetIndex(IndexNames.Tombstones, index);
         edit.KvIndex = index;
         edit.Changes.Add(WatchTable.Kv, existing.GetKeyArray());
@@ -98,7 +98,7 @@ internal static class KvWriter
         byte[] range = prefix.ToArray();
         if (range.Length > 0)
         {
-            edit.Tombstones.Set(range, index);
+            TombstoneCommands.Set(edit, range, index);
             edit.SetIndex(IndexNames.Tombstones, index);
         }
         else

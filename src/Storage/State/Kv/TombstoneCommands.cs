@@ -19,9 +19,17 @@ internal static class TombstoneCommands
         Metrics = ApplyMetric.PerOperation("fsm.tombstone", TombstoneRequest.Reap),
     };
 
+    /// <summary>Adds a tombstone, or replaces its index.</summary>
+    public static void Set(StateEdit edit, ReadOnlySpan<byte> key, ulong index)
+    {
+        int count = edit.Tombstones.Count;
+        edit.Tombstones.Set(key, index);
+        if (edit.Tombstones.Count > count) edit.TombstoneKeyBytes += key.Length;
+    }
+
     private static void Restore(StateEdit edit, DirEntry tombstone)
     {
-        edit.Tombstones.Set(tombstone.Key, tombstone.ModifyIndex);
+        Set(edit, tombstone.Key, tombstone.ModifyIndex);
         edit.RaiseIndex(IndexNames.Tombstones, tombstone.ModifyIndex);
     }
 
@@ -35,7 +43,12 @@ internal static class TombstoneCommands
             if (tombstone.Value <= request.ReapIndex) reaped.Add(tombstone.Key.ToArray());
         }
 
-        foreach (byte[] key in reaped) edit.Tombstones.Remove(key);
+        foreach (byte[] key in reaped)
+        {
+            edit.Tombstones.Remove(key);
+            edit.TombstoneKeyBytes -= key.Length;
+        }
+
         return null;
     }
 }
