@@ -57,6 +57,95 @@ public sealed class KvTableTests
         foreach ((KvTable version, ByteMap<DirEntry> expected) in versions) AssertSame(expected, version, random);
     }
 
+    /// <summary>Writes to neighboring keys share a draft, while rows are read and versions are frozen or restored.</summary>
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public void Writes_never_modify_a_leaf_that_a_version_or_a_row_can_see(int seed)
+    {
+        var random = new Random(seed);
+        var table = new KvTableEdit(KvTable.Empty);
+        var model = new ByteMapEdit<DirEntry>(ByteMap<DirEntry>.Empty);
+        List<(KvTable Table, ByteMap<DirEntry> Model)> versions = [(table.Freeze(), model.Freeze())];
+        var contents = new Dictionary<byte[], byte[]>();
+        int position = 0;
+        for (ulong index = 1; index <= 3000; index++)
+        {
+            position = random.Next(15) == 0 ? random.Next(300) : Math.Max(0, position + random.Next(-2, 4));
+            byte[] key = Encoding.ASCII.GetBytes($"key/{position:D3}");
+            switch (random.Next(100))
+            {
+                case < 4:
+                    versions.Add((table.Freeze(), model.Freeze()));
+                    foreach (byte[] leaf in GetValues(versions[^1].Table.Leaves)) Remember(leaf);
+                    break;
+                case 4:
+                    table.Reset(versions[^1].Table);
+                    model.Reset(versions[^1].Model);
+                    break;
+                case 5:
+                    table.RemovePrefix(key.AsSpan(..^1));
+                    model.RemovePrefix(key.AsSpan(..^1));
+                    break;
+                case < 9:
+                    KvRange rows = table.WithPrefix(key.AsSpan(..^1));
+                    foreach (ByteMapEntry<DirEntry> expected in model.WithPrefix(key.AsSpan(..^1)))
+                        Check(expected.Value, rows.MoveNext() ? rows.Current : default(KvRow?));
+                    Assert.False(rows.MoveNext());
+                    break;
+                case < 35:
+                    table.Remove(key);
+                    model.Remove(key);
+                    break;
+                default:
+                    DirEntry entry = random.Next(10) == 0 ? CreateEntry(random, key, index)
+                        : new DirEntry { Key = key, Value = random.GetItems<byte>([1, 2], random.Next(1, 60)), ModifyIndex = index };
+                    table.Set(entry);
+                    model.Set(key, entry);
+                    break;
+            }
+
+            Check(model.Get(key), table.Get(key));
+        }
+
+        Assert.All(contents, static each => Assert.True(each.Key.AsSpan().SequenceEqual(each.Value)));
+        foreach ((KvTable version, ByteMap<DirEntry> expected) in versions.Where(static (_, number) => number % 10 == 0))
+            AssertSame(expected, version, random);
+
+        void Remember(byte[] leaf) => contents[leaf] = contents.GetValueOrDefault(leaf) ?? [.. leaf];
+
+        void Check(DirEntry? expected, KvRow? found)
+        {
+            AssertSame(expected, found);
+            if (found is { } row) Remember(row.KeySegment.Array!);
+        }
+    }
+
+    [Fact]
+    public void Consecutive_writes_to_a_leaf_copy_it_once()
+    {
+        DirEntry[] entries = [.. CreateSequence(14)];
+        var table = new KvTableEdit(Create(entries));
+        int leafBytes = Assert.Single(GetValues(table.Freeze().Leaves)).Length;
+
+        long allocated = Allocations.Least(() =>
+        {
+            foreach (DirEntry entry in entries) table.Set(entry);
+            table.Freeze();
+        });
+
+        Assert.InRange(allocated, leafBytes, 2 * leafBytes);
+    }
+
+    [Fact]
+    public void Removal_of_a_missing_key_leaves_the_same_version()
+    {
+        KvTable version = Create(CreateSequence(10));
+        var table = new KvTableEdit(version);
+        table.Remove("a"u8);
+        table.Remove("key/00003/"u8);
+        Assert.Same(version, table.Freeze());
+    }
+
     [Theory]
     [MemberData(nameof(Seeds))]
     public void Loader_accepts_keys_in_any_order_over_any_earlier_table(int seed)

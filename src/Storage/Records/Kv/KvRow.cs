@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Consul.Fast.Net.MsgPack;
 
@@ -48,7 +49,12 @@ public readonly struct KvRow : IEquatable<KvRow>
     internal ArraySegment<byte> KeySegment =>
         IsPacked ? new ArraySegment<byte>((byte[])_source, _offset + PackedRow.KeyAt, Key.Length) : Entry.Key;
 
-    private PackedRow Packed => new(((byte[])_source).AsSpan(_offset));
+    /// <summary>Requires <see cref="IsPacked"/>. Listings read it several times for each row, so it omits the check of the cast.</summary>
+    private PackedRow Packed
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => new(Unsafe.As<byte[]>(_source).AsSpan(_offset));
+    }
 
     private DirEntry Entry => (DirEntry)_source;
 

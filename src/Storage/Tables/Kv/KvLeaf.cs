@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.Tables;
@@ -11,10 +12,11 @@ internal static class KvLeaf
     /// </summary>
     public const int BytesMax = 2048;
 
-    public static PackedRow GetRow(byte[] leaf, int offset) => new(leaf.AsSpan(offset));
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static PackedRow GetRow(ReadOnlySpan<byte> leaf, int offset) => new(leaf[offset..]);
 
     /// <summary>Returns the offset of the first row whose key is not less than <paramref name="key"/>, or the leaf's length.</summary>
-    public static int LowerBound(byte[] leaf, ReadOnlySpan<byte> key, out bool found)
+    public static int LowerBound(ReadOnlySpan<byte> leaf, ReadOnlySpan<byte> key, out bool found)
     {
         int offset = 0, order = -1;
         while (offset < leaf.Length)
@@ -29,33 +31,28 @@ internal static class KvLeaf
         return offset;
     }
 
-    /// <summary>Returns a copy in which an entry replaces the row with its key, or is inserted.</summary>
-    /// <param name="replaced">The row that the entry replaces, or null.</param>
-    public static byte[] With(byte[] leaf, in DirEntryView entry, out KvRow? replaced)
+    public static KvRow? Get(byte[] leaf, ReadOnlySpan<byte> key)
     {
-        int start = LowerBound(leaf, entry.Key, out bool found), length = PackedRow.Measure(entry);
-        replaced = found ? new KvRow(leaf, start) : default(KvRow?);
-        ReadOnlySpan<byte> rest = leaf.AsSpan(found ? start + GetRow(leaf, start).Length : start);
-        byte[] copy = new byte[start + length + rest.Length];
-        leaf.AsSpan(0, start).CopyTo(copy);
-        PackedRow.Write(entry, copy.AsSpan(start));
-        rest.CopyTo(copy.AsSpan(start + length));
-        return copy;
+        int offset = LowerBound(leaf, key, out bool found);
+        return found ? new KvRow(leaf, offset) : default(KvRow?);
     }
 
-    /// <summary>Returns a copy without the row at an offset.</summary>
-    public static byte[] Without(byte[] leaf, int offset) => Cut(leaf, offset, offset + GetRow(leaf, offset).Length);
+    /// <summary>Returns the offset of the first row from <paramref name="offset"/> on that lacks a prefix, or the leaf's length.</summary>
+    public static int SkipPrefix(byte[] leaf, int offset, ReadOnlySpan<byte> prefix)
+    {
+        while (offset < leaf.Length && GetRow(leaf, offset).Key.StartsWith(prefix)) offset += GetRow(leaf, offset).Length;
+        return offset;
+    }
 
     /// <summary>Returns a copy without the rows that have a prefix, or the same leaf if it has none.</summary>
     public static byte[] WithoutPrefix(byte[] leaf, ReadOnlySpan<byte> prefix)
     {
-        int start = LowerBound(leaf, prefix, out _), end = start;
-        while (end < leaf.Length && GetRow(leaf, end).Key.StartsWith(prefix)) end += GetRow(leaf, end).Length;
-        return start == end ? leaf : Cut(leaf, start, end);
+        int start = LowerBound(leaf, prefix, out _), end = SkipPrefix(leaf, start, prefix);
+        return start == end ? leaf : [.. leaf.AsSpan(0, start), .. leaf.AsSpan(end)];
     }
 
     /// <summary>Returns the offset of the row at which a leaf that is too large is divided; 0 if it stays whole.</summary>
-    public static int FindSplit(byte[] leaf)
+    public static int FindSplit(ReadOnlySpan<byte> leaf)
     {
         if (leaf.Length <= BytesMax) return 0;
         int offset = 0;
@@ -68,6 +65,4 @@ internal static class KvLeaf
 
         return offset;
     }
-
-    private static byte[] Cut(byte[] leaf, int start, int end) => [.. leaf.AsSpan(0, start), .. leaf.AsSpan(end)];
 }

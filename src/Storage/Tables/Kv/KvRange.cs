@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.Tables;
@@ -7,12 +8,15 @@ public ref struct KvRange
 {
     private readonly ReadOnlySpan<byte> _prefix;
     private ByteMapRange<DirEntry> _objects;
-    private ByteMapRange<byte[]> _leaves;
     private bool _hasObject;
 
-    /// <summary>The leaf of the next packed row; null if there is no such row.</summary>
-    private byte[]? _leaf;
-    private int _offset;
+    /// <summary>The further leaves whose bounds have the prefix. No other leaf after the first can have a row with the prefix.</summary>
+    private ByteMapRange<byte[]> _leaves;
+    private byte[] _leaf = [];
+    private byte[]? _nextLeaf;
+
+    /// <summary>The rows of <see cref="_leaf"/> that remain. They are used up only if no packed row remains at all.</summary>
+    private int _offset, _end;
 
     /// <param name="start">The key to start at, which must begin with <paramref name="prefix"/>.</param>
     internal KvRange(ByteMapNode? leaves, ByteMapNode? objects, ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> start)
@@ -20,26 +24,23 @@ public ref struct KvRange
         _prefix = prefix;
         _objects = new ByteMapRange<DirEntry>(objects, prefix, start);
         _hasObject = _objects.MoveNext();
-        _leaves = KvTable.GetLeavesFrom(leaves, start);
-        if (_leaves.MoveNext()) MoveToRow(_leaves.CurrentValue, KvLeaf.LowerBound(_leaves.CurrentValue, start, out _));
+        _leaves = new ByteMapRange<byte[]>(leaves, prefix, start);
+        byte[] first = ByteMap<byte[]>.FindFloor(leaves, start, inclusive: false)?.Value ?? [];
+        Enter(first, KvLeaf.LowerBound(first, start, out _));
     }
 
     public KvRow Current { get; private set; }
 
     public readonly KvRange GetEnumerator() => this;
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool MoveNext()
     {
-        if (_leaf is not null && (!_hasObject || KvLeaf.GetRow(_leaf, _offset).Key.SequenceCompareTo(_objects.CurrentValue.Key) < 0))
-        {
-            Current = new KvRow(_leaf, _offset);
-            MoveToRow(_leaf, _offset + KvLeaf.GetRow(_leaf, _offset).Length);
-            return true;
-        }
-
-        if (!_hasObject) return false;
-        Current = _objects.CurrentValue;
-        _hasObject = _objects.MoveNext();
+        if (_hasObject && TryMoveToObject()) return true;
+        if (_offset == _end) return false;
+        Current = new KvRow(_leaf, _offset);
+        _offset += KvLeaf.GetRow(_leaf, _offset).Length;
+        if (_offset == _end && _nextLeaf is not null) Enter(_nextLeaf, offset: 0);
         return true;
     }
 
@@ -51,10 +52,22 @@ public ref struct KvRange
         return count;
     }
 
-    /// <param name="offset">The offset of a row, or the leaf's length for the first row of the next leaf.</param>
-    private void MoveToRow(byte[] leaf, int offset)
+    /// <returns>False if a packed row comes first.</returns>
+    private bool TryMoveToObject()
     {
-        if (offset == leaf.Length && _leaves.MoveNext()) (leaf, offset) = (_leaves.CurrentValue, 0);
-        (_leaf, _offset) = (offset < leaf.Length && KvLeaf.GetRow(leaf, offset).Key.StartsWith(_prefix) ? leaf : null, offset);
+        if (_offset < _end && KvLeaf.GetRow(_leaf, _offset).Key.SequenceCompareTo(_objects.CurrentValue.Key) < 0) return false;
+        Current = _objects.CurrentValue;
+        _hasObject = _objects.MoveNext();
+        return true;
+    }
+
+    /// <param name="offset">The offset of a row, or the leaf's length for the first row of the next leaf.</param>
+    private void Enter(byte[] leaf, int offset)
+    {
+        (_leaf, _offset) = (leaf, offset);
+        _nextLeaf = _leaves.MoveNext() ? _leaves.CurrentValue : null;
+        // Rows that lie between two keys with the prefix have the prefix too, so only the last leaf needs comparisons.
+        _end = _nextLeaf is null ? KvLeaf.SkipPrefix(leaf, offset, _prefix) : leaf.Length;
+        if (offset == _end && _nextLeaf is not null) Enter(_nextLeaf, offset: 0);
     }
 }

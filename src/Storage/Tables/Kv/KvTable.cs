@@ -35,7 +35,14 @@ internal sealed class KvTable(ByteMap<byte[]> leaves, ByteMap<DirEntry> objects,
     public static long Measure(KvRow row) => (long)row.Key.Length + row.Value.Length
         + (row.IsPacked || PackedRow.CanHold(DirEntryView.From(row)) ? PackedOverhead : ObjectOverhead);
 
-    public KvRow? Get(ReadOnlySpan<byte> key) => Get(Leaves.Root, Objects.Root, key);
+    /// <summary>Returns what a <see cref="PackedRow"/> of a given length adds to <see cref="Bytes"/>.</summary>
+    public static long MeasurePacked(int length) => length - PackedRow.KeyAt + PackedOverhead;
+
+    public KvRow? Get(ReadOnlySpan<byte> key)
+    {
+        if (Objects.TryGet(key, out DirEntry? entry)) return new KvRow(entry);
+        return ByteMap<byte[]>.FindFloor(Leaves.Root, key) is { } leaf ? KvLeaf.Get(leaf.Value, key) : null;
+    }
 
     /// <summary>Enumerates the rows whose key starts with <paramref name="prefix"/>, in key order.</summary>
     public KvRange WithPrefix(ReadOnlySpan<byte> prefix) => WithPrefix(prefix, prefix);
@@ -54,14 +61,6 @@ internal sealed class KvTable(ByteMap<byte[]> leaves, ByteMap<DirEntry> objects,
             foreach (KvRow row in page) yield return new ByteMapEntry<KvRow>(row.KeySegment, row);
             if (page.Count < PageRows) yield break;
         }
-    }
-
-    internal static KvRow? Get(ByteMapNode? leaves, ByteMapNode? objects, ReadOnlySpan<byte> key)
-    {
-        if (ByteMap<DirEntry>.TryGet(objects, key, out DirEntry? entry)) return new KvRow(entry);
-        if (ByteMap<byte[]>.FindFloor(leaves, key) is not { Value: var leaf }) return null;
-        int offset = KvLeaf.LowerBound(leaf, key, out bool found);
-        return found ? new KvRow(leaf, offset) : default(KvRow?);
     }
 
     /// <summary>Enumerates the leaves, starting with the one that would contain <paramref name="key"/>.</summary>
