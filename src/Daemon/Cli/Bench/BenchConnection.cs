@@ -42,6 +42,10 @@ internal sealed class BenchConnection(Stream stream) : IDisposable
         return response;
     }
 
+    /// <summary>After a canceled <see cref="ReceiveAsync"/>, waits until more of the response arrives.</summary>
+    /// <exception cref="IOException">The server closed the connection.</exception>
+    public ValueTask WaitForDataAsync(CancellationToken cancellation) => FillAsync(cancellation);
+
     public void Dispose() => stream.Dispose();
 
     /// <param name="length">The body length, or null for a chunked body.</param>

@@ -1,21 +1,22 @@
 using System.Diagnostics;
 using System.Text;
 using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Cli.Bench;
 
 /// <summary>The keys and nodes of one run. Services, checks and sessions belong to those nodes, and are removed with them.</summary>
 /// <remarks>
 /// A name alone never proves ownership. A folder belongs to a run if it has a marker key that names that folder, and a node if its metadata
-/// names the run. The marker is written first and deleted last. A live run rewrites its marker, which distinguishes it from a killed run
-/// without comparing clocks.
+/// names the run. The marker is written first, and deleted last, when no write is in flight. A live run rewrites its marker, which
+/// distinguishes it from a killed run without comparing clocks.
 /// </remarks>
 internal sealed class BenchData
 {
     public const string NameStart = "bench-", OwnerMetaKey = "bench-run";
 
     private const string Marker = "run", First = "first";
-    private const int ConcurrentRemovals = 8, PassesMax = 20;
+    private const int ConcurrentRemovals = 8, PassesMax = 20, SuffixLength = 12;
 
     private static readonly TimeSpan s_heartbeat = TimeSpan.FromSeconds(2), s_silence = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_retryInterval = TimeSpan.FromMilliseconds(500);
@@ -28,7 +29,7 @@ internal sealed class BenchData
     public BenchData(BenchTarget target, string? name = null)
     {
         _target = target;
-        Name = name ?? NameStart + Guid.NewGuid().ToString("N")[..12];
+        Name = name ?? NameStart + Guid.NewGuid().ToString("N")[..SuffixLength];
         Folder = $"{target.Flags.Prefix}{Name}/";
     }
 
@@ -39,6 +40,8 @@ internal sealed class BenchData
 
     /// <summary>The key that is read or watched.</summary>
     public string FirstKey => Folder + First;
+
+    public AbandonedWrites Abandoned { get; init; } = new(AbandonedWrites.DefaultTimeout);
 
     private string MarkerPath => BenchTarget.GetKeyPath(Folder + Marker);
 
@@ -52,7 +55,12 @@ internal sealed class BenchData
         foreach (string folder in folders.Where(static folder => folder.EndsWith('/')))
         {
             var data = new BenchData(target, folder[target.Flags.Prefix.Length..^1]) { _exists = true };
-            if (await data.ReadMarkerAsync() is not { } index) continue;
+            if (await data.ReadMarkerAsync() is not { } index)
+            {
+                await data.ReportUnmarkedKeysAsync();
+                continue;
+            }
+
             if (data._hasNodes) await BenchPreflight.CheckPermissionsAsync(target, data, ["node"]);
             found.Add((data, index));
         }
@@ -81,8 +89,11 @@ internal sealed class BenchData
     /// <summary>Removes the data, and retries during an election or overload. Returns the error, or null.</summary>
     public async Task<string?> RemoveAsync()
     {
+        int unfinished = await Abandoned.WaitAsync();
         _removing.TrySetResult();
         await _heartbeats;
+        // Without the marker, -cleanup could not remove the keys that these writes create.
+        if (unfinished > 0) return $"{unfinished:N0} of its writes got no response, and may still be applied";
         long? firstFailure = null;
         for (int passes = 0; _exists;)
         {
@@ -139,6 +150,16 @@ internal sealed class BenchData
         if (entries is not [var marker]) return null;
         _hasNodes = marker.Value.SequenceEqual(FormatMarker(hasNodes: true));
         return marker.Value.SequenceEqual(FormatMarker(_hasNodes)) ? marker.Index : null;
+    }
+
+    /// <summary>A write that was applied after its run had ended leaves a key without a marker, whose owner only the user knows.</summary>
+    private async Task ReportUnmarkedKeysAsync()
+    {
+        if (Name[NameStart.Length..] is not { Length: SuffixLength } suffix || !suffix.All(char.IsAsciiHexDigitLower)) return;
+        string[] keys = await ListKeysAsync(_target, Folder, new QueryText());
+        if (keys.Length == 0 || keys.Contains(Folder + Marker) || !Array.TrueForAll(keys, IsTestKey)) return;
+        _target.Warn($"the keys under {Folder} look like test keys, but remain, because no marker proves that. "
+            + $"If they are not yours, run \"kv delete -recurse {ShellText.Quote(Folder)}\"");
     }
 
     private async Task SendHeartbeatsAsync()

@@ -5,7 +5,7 @@ using Consul.Fast.Daemon.Cli.Client;
 namespace Consul.Fast.Daemon.Cli.Bench;
 
 /// <summary>The HTTP connections of a workload.</summary>
-internal sealed class HttpChannels(BenchTarget target) : IDisposable
+internal sealed class HttpChannels(BenchTarget target, AbandonedWrites abandoned) : IDisposable
 {
     /// <summary>The connections that are opened between two checks of the capacity: as many as exist, within these bounds.</summary>
     private const int BatchMin = 64, BatchMax = 256;
@@ -85,7 +85,7 @@ internal sealed class HttpChannels(BenchTarget target) : IDisposable
         }
     }
 
-    private HttpChannel CreateChannel(IPAddress? source) => new(cancellation => target.Client.OpenAsync(source, cancellation));
+    private HttpChannel CreateChannel(IPAddress? source) => new(cancellation => target.Client.OpenAsync(source, cancellation), abandoned);
 
     private async Task ConnectAsync(Func<CancellationToken, Task> connect, CancellationToken cancellation)
     {

@@ -32,6 +32,9 @@ internal abstract class RequestWorkload(BenchTarget target, BenchData data) : Wo
 
     public override async Task<BenchResult> MeasureAsync(long load, BenchTally tally)
     {
+        // The writes of a failed step would add to this step's load, and their connections count toward the agent's limit.
+        Activity = "waiting for the previous step's writes";
+        await Data.Abandoned.WaitAsync().WaitAsync(Target.Interrupted);
         Activity = "connecting";
         await PrepareConnectionsAsync(load);
         Activity = null;

@@ -25,7 +25,7 @@ internal abstract class Workload(BenchTarget target, BenchData data) : IAsyncDis
 
     protected WorkloadRequests Requests { get; } = new(target, data);
 
-    protected HttpChannels Channels { get; } = new(target);
+    protected HttpChannels Channels { get; } = new(target, data.Abandoned);
 
     /// <summary>The tightest known limit on connections.</summary>
     protected ConnectionBudget? Budget { get; private set; }
