@@ -86,7 +86,7 @@ public sealed class BenchWorkloadTests
 
         CommandResult slow = await RunAsync(agent, "-work=watch", "-ramp", "-max-p99=1ns");
         Assert.Equal(1, slow.Exit);
-        Assert.Contains("\nNo step held; at 3, the p99 was ", slow.Out);
+        Assert.Contains("\nNo step held; at 1, the p99 was ", slow.Out);
     }
 
     [Fact]

@@ -39,7 +39,7 @@ internal sealed class BenchFlags(FlagSet flags)
         flags.String("dns-addr", "The `address` for -work=dns, as IP:PORT. The default is the agent's DNS address.");
     private readonly Flag<bool> _ramp = flags.Bool(
         "ramp", "Doubles -rate, or -connections for watch and clients, until a step has errors, an election or a high p99. "
-        + "Up to three further steps bisect the last one.");
+        + "If the first step fails, halves the load until a step holds. Up to three further steps bisect the last one.");
     private readonly Flag<long> _rampMax = flags.Int("ramp-max", "The highest rate, or number of watchers or clients, that -ramp tries.");
     private readonly Flag<long> _maxP99 =
         flags.Duration("max-p99", "Fails a run or step whose p99 is higher. The default is 1s with -ramp, and otherwise no limit.");

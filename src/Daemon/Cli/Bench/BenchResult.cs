@@ -50,7 +50,7 @@ internal sealed record ClientFigures(int Added, TimeSpan ConnectTime, int Lost);
 /// <param name="Summary">The concluding sentence of a ramp; null without <c>-ramp</c>.</param>
 internal sealed record BenchOutcome(string Title, string Unit, IReadOnlyList<BenchResult> Steps, string? Summary)
 {
-    /// <summary>The last step that held, or else the only step.</summary>
+    /// <summary>The last step that held, or else the one with the lowest load.</summary>
     public BenchResult Best => Steps.LastOrDefault(static step => step.Problem is null) ?? Steps[0];
 
     public BenchSetup? Setup { get; init; }

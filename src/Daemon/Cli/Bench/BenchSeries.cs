@@ -82,10 +82,16 @@ internal sealed class BenchSeries
         long last = Math.Min(_flags.LastLoad, _workload.LoadLimit?.Connections ?? long.MaxValue);
         for (int bisections = 0; _steps[^1].Problem != Interrupted;)
         {
-            if (Failed is { } failed)
+            if (Failed is { } failed && Held is { } held)
             {
-                if (Held is not { } held || failed.Load - held.Load < 2 || bisections++ == BisectionsMax) return null;
+                if (failed.Load - held.Load < 2 || bisections++ == BisectionsMax) return null;
                 _load = (held.Load + failed.Load) / 2;
+            }
+            else if (Failed is not null)
+            {
+                // If two steps in a row had no success, the load is not the cause.
+                if (_load == 1 || _steps is [.., { Tally.Successes: 0 }, { Tally.Successes: 0 }]) return null;
+                _load /= 2;
             }
             else
             {

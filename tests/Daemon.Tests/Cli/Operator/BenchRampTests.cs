@@ -21,7 +21,8 @@ public sealed class BenchRampTests : IDisposable
     [Theory]
     [InlineData(1000, 2999, new long[] { 1000, 2000, 4000, 3000, 2500, 2750 }, "Held 2,750 units with a p99 of 1.0 ms; at 3,000, ")]
     [InlineData(1, 2, new long[] { 1, 2, 4, 3 }, "Held 2 units with a p99 of 1.0 ms; at 3, ")]
-    [InlineData(1000, 999, new long[] { 1000 }, "No step held; at 1,000, ")]
+    [InlineData(1000, 300, new long[] { 1000, 500, 250, 375, 312, 281 }, "Held 281 units with a p99 of 1.0 ms; at 312, ")]
+    [InlineData(5, 0, new long[] { 5, 2, 1 }, "No step held; at 1, ")]
     public async Task Last_step_is_bisected(long first, long capacity, long[] loads, string verdict)
     {
         BenchOutcome outcome = await RampAsync(first, capacity, static step => step);
@@ -31,6 +32,14 @@ public sealed class BenchRampTests : IDisposable
         Assert.Equal(
             verdict + "1 of the requests failed (status 503: busy). The cause is unknown: the servers do not report their load.",
             outcome.Summary);
+    }
+
+    [Fact]
+    public async Task Ramp_stops_lowering_a_load_at_which_nothing_succeeds()
+    {
+        BenchOutcome outcome = await RampAsync(1000, 0, static step => step with { Tally = new BenchTally() });
+
+        Assert.Equal([500, 1000], outcome.Steps.Select(static step => step.Load));
     }
 
     [Fact]
@@ -63,7 +72,7 @@ public sealed class BenchRampTests : IDisposable
     {
         _agent.Respond(Survey, """[{"ID":"a","Voter":true,"Report":{"RecentLoad":{"SyncMilliseconds":2000,"CommitMilliseconds":2100}}}]""");
 
-        BenchOutcome outcome = await RampAsync(2, 1, static step => step);
+        BenchOutcome outcome = await RampAsync(1, 0, static step => step);
 
         Assert.Contains("busy). Likely cause: writes take 2.1 s, because syncs take 2.0 s", outcome.Summary, StringComparison.Ordinal);
         Assert.Contains("\ncause     writes take 2.1 s, ", BenchText.Format(outcome with { Summary = null }), StringComparison.Ordinal);
