@@ -32,14 +32,7 @@ internal sealed class AgentDiagnosis(DoctorClient client, Diagnosis diagnosis, R
             else diagnosis.AddWarning(Areas.Settings, message, remedy);
         }
 
-        foreach (string source in agent.IgnoredSources)
-        {
-            string message = $"{agent.Node} ignores the {source}; rename or remove it, and validate with the agent's flags and variables";
-            string remedy = remedies.FormatLocal("agent -validate -strict");
-            if (MayBeIntended(source)) diagnosis.AddAdvisory(Areas.Settings, message, remedy);
-            else diagnosis.AddWarning(Areas.Settings, message, remedy);
-        }
-
+        foreach (string source in agent.IgnoredSources) ReportIgnored(source, agent.Node);
         foreach (string key in agent.SettingsAwaitingRestart.Where(key => !IsSuperseded(key, agent))) ReportChange(key, agent.Node);
         foreach ((string name, string reason) in agent.Rejections)
             diagnosis.AddCritical(Areas.Services, $"{agent.Node} cannot sync {name} to the catalog: {reason}", FindRemedy(name, reason));
@@ -60,6 +53,24 @@ internal sealed class AgentDiagnosis(DoctorClient client, Diagnosis diagnosis, R
         key is "restore" or "restore_resumes_peerings" or "initial_state_level"
         || key.StartsWith("acl.initial_tokens.", StringComparison.Ordinal)
         || (key == "encrypt" && agent is { HasGossipKey: true, JoinError: "" });
+
+    private void ReportIgnored(string source, string node)
+    {
+        // Other programs take their own token from these variables. Renaming one would grant that token to every anonymous request.
+        if (source.Split(' ') is ["environment", "variable", "CONSUL_ACL_TOKEN" or "CONSUL_ACL_TOKEN_FILE"])
+        {
+            diagnosis.AddAdvisory(
+                Areas.Settings,
+                $"{node} ignores the {source}, which is harmless if it is meant for another program. "
+                + "The agent's own tokens are set in acl.tokens");
+            return;
+        }
+
+        string message = $"{node} ignores the {source}; rename or remove it, and validate with the agent's flags and variables";
+        string remedy = remedies.FormatLocal("agent -validate -strict");
+        if (MayBeIntended(source)) diagnosis.AddAdvisory(Areas.Settings, message, remedy);
+        else diagnosis.AddWarning(Areas.Settings, message, remedy);
+    }
 
     private void CheckDisk(AgentInfo agent)
     {

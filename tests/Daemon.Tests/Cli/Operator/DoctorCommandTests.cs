@@ -17,6 +17,10 @@ public sealed class DoctorCommandTests
     [InlineData("environment variable CONSUL_FAST_ACL_ENABLD", "WARNING", 2)]
     [InlineData("environment variable CONSUL_CONFIG_DIR", "WARNING", 2)]
     [InlineData("environment variable CONSUL_FAST_OPTS", "ADVISORY", 0)]
+    [InlineData("environment variable CONSUL_ACL_TOKEN", "ADVISORY", 0)]
+    [InlineData("environment variable CONSUL_ACL_TOKEN_FILE", "ADVISORY", 0)]
+    [InlineData("environment variable CONSUL_ACL_TOKENS_INITIAL_MANAGEMENT", "WARNING", 2)]
+    [InlineData("environment variable CONSUL_ACL_ENABLED", "WARNING", 2)]
     public async Task Ignored_source_is_named(string source, string severity, int exit)
     {
         using StubAgent agent = CreateAgent(Voter("s1"))
