@@ -96,6 +96,9 @@ internal static partial class Log
     [LoggerMessage(3030, LogLevel.Error, "heartbeats reach a quorum but log entries do not, stepping down; check the network's MTU")]
     public static partial void ReplicationBlocked(ILogger logger);
 
+    [LoggerMessage(3031, LogLevel.Warning, "slow disk sync of the Raft log: duration={Duration}ms entries={Entries}")]
+    public static partial void SyncSlow(ILogger logger, long duration, int entries);
+
     [LoggerMessage(3018, LogLevel.Information, "recovered from peers.json: index={Index} servers={Servers}")]
     public static partial void PeersRecovered(ILogger logger, ulong index, string servers);
 

@@ -11,9 +11,15 @@ namespace Consul.Fast.Consensus.Node;
 /// </summary>
 internal sealed class LogWriter
 {
+    /// <summary>A write that takes longer is logged.</summary>
+    private const double SlowSyncMilliseconds = 1000;
+
+    private static readonly TimeSpan s_slowSyncLogInterval = TimeSpan.FromSeconds(10);
+
     private readonly ILogStore _log;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
+    private readonly LogThrottle _slowSyncs;
     private readonly RaftMetrics _metrics;
     private readonly Action<WriteSettled> _settled;
     private readonly Thread _thread;
@@ -33,6 +39,7 @@ internal sealed class LogWriter
         _metrics = metrics;
         _time = time;
         _logger = logger;
+        _slowSyncs = LogThrottle.OncePer(s_slowSyncLogInterval, time);
         _settled = settled;
         _thread = new Thread(Run) { IsBackground = true, Name = "raft-log-writer" };
     }
@@ -157,6 +164,7 @@ internal sealed class LogWriter
         }
 
         double milliseconds = _time.GetElapsedTime(start).TotalMilliseconds;
+        if (milliseconds > SlowSyncMilliseconds && _slowSyncs.ShouldLog()) Log.SyncSlow(_logger, (long)milliseconds, batch.Entries.Count);
         if (batch.Entries.Count > 0) _metrics.LogSync.Record(milliseconds);
         if (_isLeader && batch.Entries.Count > 0)
         {
