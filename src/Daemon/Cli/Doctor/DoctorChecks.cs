@@ -80,6 +80,7 @@ internal sealed class DoctorChecks(DoctorClient client, Diagnosis diagnosis, Rem
         var servers = new ServerDiagnosis(client, diagnosis, remedies, _certificates);
         bool hasReports = await servers.RunAsync();
         if (lacksLeader && !hasReports) await _election.ReportAsync(isBootstrapped);
+        await new ApiVersionDiagnosis(client, diagnosis).RunAsync();
         await _federation.RunAsync(agent);
         await _peerings.RunAsync(agent, hasLeader: hasReports ? servers.HasLeader : !lacksLeader);
         if (!isBootstrapped)

@@ -3,6 +3,7 @@ using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Pki.Agents;
 using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Cli.Doctor;
 
@@ -38,6 +39,10 @@ internal sealed class GossipMember(JsonElement item, bool isWan = false)
     public bool IsNewerConsulServer =>
         IsConsulServer && BuildVersion.TryFind(_member.Build, out string version)
         && BuildVersion.IsAtLeast(version, BuildVersion.FirstWithNewerLog);
+
+    /// <summary>The member's <c>api_version</c>, which determines the Consul version that it reports. Null if it runs Consul.</summary>
+    public ApiVersion? ApiVersion => !_member.IsConsulFast ? null
+        : _member.Build == ApiVersion.V110.Release ? ApiVersion.V110 : _member.Build == ApiVersion.V121.Release ? ApiVersion.V121 : null;
 
     /// <summary>Whether the member is a server that advertises the ID of a formed cluster.</summary>
     public bool HasCluster { get; } = GetTag(item, ServerTags.ClusterTag).Length > 0;

@@ -29,6 +29,42 @@ public sealed class DoctorMigrationTests
         Assert.Equal(!isReported, report.Contains("old is in the gossip pool but is not a Raft peer yet", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData("cluster", "1.10.12", "consul", "0.4.0", 1, "membership")]
+    [InlineData("cluster,versions", "1.10.12", "consul", "0.4.0", 1, "versions")]
+    [InlineData("cluster", "1.21.4", "consul", "0.4.0", 1, null)]
+    [InlineData("cluster", "1.10.12", "node", "0.4.0", 1, null)]
+    [InlineData("cluster", "1.10.12", "consul", "", 1, null)]
+    [InlineData("cluster", "1.10.12", "consul", "0.4.0", 3, null)]
+    public async Task Live_server_with_another_api_version_is_named(
+        string only, string build, string role, string product, int status, string? area)
+    {
+        using StubAgent agent = CreateAgent(Voter("s1"), Voter("s2"), Voter("s3")).Respond("GET /v1/agent/members", $$"""
+            [{"Name":"s2","Status":1,"Tags":{"role":"consul","build":"1.21.4:","consul_fast":"0.4.0"} },
+             {"Name":"s1","Status":1,"Tags":{"role":"consul","build":"1.21.4:","consul_fast":"0.4.0"} },
+             {"Name":"s3","Status":{{status}},"Tags":{"role":"{{role}}","build":"{{build}}:","consul_fast":"{{product}}"} }]
+            """);
+        CliRun run = await agent.Run("doctor", $"-only={only}");
+        Assert.StartsWith(
+            area is null ? "OK " : $"ADVISORY  {area}: api_version is \"1.10\" on s3, but \"1.21\" on s1, s2. ", run.Out,
+            StringComparison.Ordinal);
+        Assert.Equal(0, run.Exit);
+    }
+
+    [Fact]
+    public async Task Api_versions_of_another_datacenter_come_from_the_wan_pool()
+    {
+        using StubAgent agent = new StubAgent()
+            .Respond("GET /v1/status/leader?dc=dc2", "\"10.0.0.1:8300\"")
+            .Respond("GET /v1/agent/members?dc=dc2&wan=1", """
+                [{"Name":"a.dc1","Status":1,"Tags":{"role":"consul","dc":"dc1","build":"1.10.12:","consul_fast":"0.4.0"}},
+                 {"Name":"b.dc2","Status":1,"Tags":{"role":"consul","dc":"dc2","build":"1.10.12:","consul_fast":"0.4.0"}},
+                 {"Name":"c.dc2","Status":1,"Tags":{"role":"consul","dc":"dc2","build":"1.21.4:","consul_fast":"0.4.0"}}]
+                """);
+        CliRun run = await agent.Run("doctor", "-only=versions", "-datacenter=dc2");
+        Assert.Contains("api_version is \"1.10\" on b, but \"1.21\" on c. ", run.Out, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Waiting_server_is_explained_without_a_token()
     {
