@@ -249,4 +249,4 @@ groups:
           area: performance
         annotations:
           summary: "A limit rejects requests or connections on the agent at {{ $labels.instance }}"
-          description: "For a server, consul-fast doctor -only=performance names the limit. For a client agent, read its log."
+          description: "Run consul-fast doctor -only=performance on that agent, which names the limit."

@@ -8,7 +8,8 @@ using Consul.Fast.Daemon.Role;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Overload;
 using Consul.Fast.Daemon.Telemetry;
-using Consul.Fast.Net.Metrics;
+using Consul.Fast.Daemon.Telemetry.Load;
+using Consul.Fast.Daemon.Telemetry.Metrics;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Net.Transport;
 using Consul.Fast.Net.Yamux;
@@ -30,14 +31,16 @@ internal sealed class ClientNode : IAgentRole
     private readonly OutdatedServers _outdated = new();
     private readonly WriteIdSupport _writeIds;
     private readonly AgentConfig _config;
+    private readonly MetricsRegistry _metrics;
 
     /// <param name="masterToken">The agent master token, empty for none.</param>
     /// <param name="clusterSize">Returns the number of members in the LAN pool.</param>
     public ClientNode(
         AgentConfig config, Func<string> masterToken, Func<int> clusterSize, TcpDialer tcp, TimerWheel timers, TimeProvider time,
-        IMetrics metrics, ILoggerFactory loggers, AuditLog? audit)
+        MetricsRegistry metrics, ILoggerFactory loggers, AuditLog? audit)
     {
         _config = config;
+        _metrics = metrics;
         Servers = new ServerList(config.Node.Name, time);
         Dialer = tcp;
         var dialer = new RpcDialer(tcp);
@@ -97,6 +100,10 @@ internal sealed class ClientNode : IAgentRole
             new("known_servers", Servers.Count.ToString(CultureInfo.InvariantCulture)),
             new("server", "false"),
         ]);
+        if (LoadReader.ReadRejections(_metrics) is not [_, ..] rejections) yield break;
+        yield return new StatGroup(
+            "recent_rejections",
+            [.. rejections.Select(static each => KeyValuePair.Create(each.Limit, each.Count.ToString(CultureInfo.InvariantCulture)))]);
     }
 
     public void Subscribe(GossipPools pools)

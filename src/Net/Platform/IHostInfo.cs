@@ -75,7 +75,8 @@ public sealed record HostAddress(string InterfaceName, IPAddress Address, int Pr
 /// <param name="Waits">The number of times that a thread got a core.</param>
 /// <param name="Throttled">The length of the scheduler's periods in which the quota ran out.</param>
 /// <param name="QuotaCores">0 if there is no quota.</param>
-public readonly record struct CpuContention(TimeSpan Waited, long Waits, TimeSpan Throttled, double QuotaCores);
+/// <param name="BusiestThread">Grows with each reading by the CPU time of the thread that ran longest since the previous one.</param>
+public readonly record struct CpuContention(TimeSpan Waited, long Waits, TimeSpan Throttled, double QuotaCores, TimeSpan BusiestThread);
 
 public enum ProcessLimit
 {

@@ -6,7 +6,7 @@ namespace Consul.Fast.Cluster.Tests;
 /// <summary>The findings of <c>doctor</c> and the log name what slows a cluster down.</summary>
 public sealed class BottleneckTests
 {
-    private const string LogLine = "performance is limited";
+    private const string LogLine = "performance is limited", SyncLine = "slow disk sync of the Raft log";
 
     [Fact]
     public Task Slow_disks_are_named_until_they_recover() => VirtualCluster.RunAsync(seed: 0, async cluster =>
@@ -31,6 +31,49 @@ public sealed class BottleneckTests
     });
 
     [Fact]
+    public Task Each_stall_is_logged_and_recurring_stalls_are_named() => VirtualCluster.RunAsync(seed: 0, async cluster =>
+    {
+        ClusterAgent server = (await cluster.StartServersAsync(1))[0];
+        await StallAsync(TimeSpan.FromMilliseconds(900));
+        Assert.DoesNotContain(SyncLine, server.Log, StringComparison.Ordinal);
+
+        await StallAsync(TimeSpan.FromSeconds(2));
+        Assert.Single(Regex.Matches(server.Log, $"{SyncLine}: duration=20..ms"));
+        Assert.Empty(await FindAsync(server));
+
+        for (int i = 0; i < 5; i++) await StallAsync(TimeSpan.FromSeconds(2));
+        Assert.StartsWith("some syncs stall for 2.0 s on s1. ", Assert.Single(await FindAsync(server)), StringComparison.Ordinal);
+
+        async Task StallAsync(TimeSpan stall)
+        {
+            server.DiskDelay = stall;
+            (await server.Api.Put("/v1/kv/stalled", $"{cluster.Elapsed}")).Expect(200);
+            server.DiskDelay = TimeSpan.Zero;
+            // Enough fast syncs that the mean stays low.
+            for (int i = 0; i < 32; i++)
+            {
+                (await server.Api.Put("/v1/kv/key", $"{cluster.Elapsed}")).Expect(200);
+                await cluster.Delay(TimeSpan.FromMilliseconds(200));
+            }
+        }
+    });
+
+    [Fact]
+    public Task Limit_of_a_client_agent_is_named_for_a_minute() => VirtualCluster.RunAsync(seed: 0, async cluster =>
+    {
+        ClusterAgent[] servers = await cluster.StartServersAsync(1);
+        ClusterAgent client = await cluster.StartClientAsync(servers, "-hcl=limits { rpc_rate = 2 rpc_max_burst = 20 }");
+        Assert.Empty(await FindAsync(client));
+        await Task.WhenAll(Enumerable.Range(0, 50).Select(_ => client.Api.Put("/v1/kv/key")));
+        await cluster.Delay(TimeSpan.FromSeconds(30));
+        Assert.Matches(
+            $@"^client agent {client.Name} has recently rejected \d+ requests because of limits\.rpc_rate\. ",
+            Assert.Single(await FindAsync(client)));
+        await cluster.Delay(TimeSpan.FromSeconds(45));
+        Assert.Empty(await FindAsync(client));
+    });
+
+    [Fact]
     public Task Lossy_link_is_named() => VirtualCluster.RunAsync(seed: 0, async cluster =>
     {
         ClusterAgent leader = await cluster.FindLeaderAsync((await cluster.StartServersAsync(3))[0]);
@@ -41,15 +84,15 @@ public sealed class BottleneckTests
     });
 
     [Theory]
-    [InlineData("""request_limits { mode = "enforcing" write_rate = 1 }""", "limits.request_limits.write_rate")]
-    [InlineData("rpc_rate = 2 rpc_max_burst = 20", "limits.rpc_rate")]
-    public Task Rate_limit_is_named(string limits, string setting) => VirtualCluster.RunAsync(seed: 0, async cluster =>
+    [InlineData("""request_limits { mode = "enforcing" write_rate = 1 }""", "retries, because of limits.request_limits.write_rate")]
+    [InlineData("rpc_rate = 2 rpc_max_burst = 20", "requests because of limits.rpc_rate")]
+    public Task Rate_limit_is_named(string limits, string reason) => VirtualCluster.RunAsync(seed: 0, async cluster =>
     {
         ClusterAgent server = (await cluster.StartServersAsync(1, $"-hcl=limits {{ {limits} }}"))[0];
         await Task.WhenAll(Enumerable.Range(0, 50).Select(_ => server.Api.Put("/v1/kv/key")));
         await cluster.Delay(TimeSpan.FromSeconds(15));
-        Assert.Contains($"requests because of {setting}. Raise", Assert.Single(await FindAsync(server)), StringComparison.Ordinal);
-        Assert.Contains($"requests because of {setting}", server.Log, StringComparison.Ordinal);
+        Assert.Contains($"{reason}. Raise", Assert.Single(await FindAsync(server)), StringComparison.Ordinal);
+        Assert.Contains(reason, server.Log, StringComparison.Ordinal);
     });
 
     private static async Task WriteAsync(VirtualCluster cluster, ClusterAgent server, int seconds)

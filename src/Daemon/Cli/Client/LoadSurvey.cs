@@ -32,7 +32,9 @@ internal static class LoadSurvey
     {
         CommitMilliseconds = load.Field("CommitMilliseconds").Real(),
         SyncMilliseconds = load.Field("SyncMilliseconds").Real(),
+        LongestSyncMilliseconds = load.Field("LongestSyncMilliseconds").Real(),
         CpuCores = load.Field("CPUCores").Real(),
+        CpuBusiestThreadShare = load.Field("CPUBusiestThreadShare").Real(),
         CpuLimitCores = load.Field("CPULimitCores").Real(),
         CpuWaitingThreads = load.Field("CPUWaitingThreads").Real(),
         CpuDelayMilliseconds = load.Field("CPUDelayMilliseconds").Real(),

@@ -1,5 +1,7 @@
+using System.Globalization;
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Daemon.Telemetry.Load.Core;
 
 namespace Consul.Fast.Daemon.Cli.Doctor;
 
@@ -54,6 +56,13 @@ internal sealed class AgentInfo(JsonElement root)
     /// <summary>The local registrations that the catalog rejects.</summary>
     public (string Name, string Reason)[] Rejections { get; } =
         [.. root.Field("Stats").Members("catalog_refuses").Select(static each => (each.Name, each.Value.Text()))];
+
+    /// <summary>What a client agent's own limits have rejected in the last minute. Servers report that with their load.</summary>
+    public LimitRejections[] LimitRejections { get; } =
+    [
+        .. root.Field("Stats").Members("recent_rejections").Select(static each =>
+            new LimitRejections(each.Name, long.TryParse(each.Value.Text(), CultureInfo.InvariantCulture, out long count) ? count : 0)),
+    ];
 
     public bool HasGossipKey { get; } = GetStat(root, "serf_lan", "encrypted") == "true";
 

@@ -63,6 +63,7 @@ internal sealed class DoctorChecks(DoctorClient client, Diagnosis diagnosis, Rem
 
         if (agent is null) return;
         membership.CheckUdp(agent);
+        PerformanceDiagnosis.CheckClient(agent, diagnosis);
         new StaleDnsDiagnosis(diagnosis).Run(agent, reachesServer);
         await new AgentDiagnosis(client, diagnosis, remedies, _certificates).RunAsync(agent);
         await new ProxyDiagnosis(client, diagnosis).RunAsync(agent);

@@ -8,6 +8,7 @@ internal static class LoadMetrics
     public const string Heartbeat = "raft.replication.heartbeat";
     public const string Append = "raft.replication.appendEntries.rpc";
     public const string CpuUsed = "server.cpu.used";
+    public const string CpuBusiestThread = "server.cpu.busiest_thread";
     public const string CpuLimit = "server.cpu.limit";
     public const string CpuWaiting = "server.cpu.waiting";
     public const string CpuDelay = "server.cpu.delay";
@@ -24,7 +25,8 @@ internal static class LoadMetrics
 
     public static IReadOnlyList<string> All { get; } =
     [
-        Commit, Sync, Heartbeat, Append, CpuUsed, CpuLimit, CpuWaiting, CpuDelay, CpuThrottled, GcPaused, HeapLive, HeapLimit,
-        RequestLimitExceeded, RpcRateExceeded, OverloadRejected, HttpConnectionsRejected, RpcConnectionsRejected, WatchesRejected,
+        Commit, Sync, Heartbeat, Append, CpuUsed, CpuBusiestThread, CpuLimit, CpuWaiting, CpuDelay, CpuThrottled, GcPaused, HeapLive,
+        HeapLimit, RequestLimitExceeded, RpcRateExceeded, OverloadRejected, HttpConnectionsRejected, RpcConnectionsRejected,
+        WatchesRejected,
     ];
 }

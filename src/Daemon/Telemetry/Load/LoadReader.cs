@@ -38,11 +38,17 @@ internal sealed class LoadReader
     public static ServerLoad Read(MetricsRegistry metrics, LoadPeriod period, IEnumerable<string>? followers) =>
         new LoadReader(metrics, period).Read(followers);
 
+    /// <summary>Returns what the limits have rejected in the last minute, which are the only figures of a client agent.</summary>
+    public static List<LimitRejections> ReadRejections(MetricsRegistry metrics) =>
+        new LoadReader(metrics, LoadPeriod.Minute).ReadRejections();
+
     private ServerLoad Read(IEnumerable<string>? followers) => new()
     {
         CommitMilliseconds = followers is null ? 0 : ReadMean(LoadMetrics.Commit),
         SyncMilliseconds = ReadMean(LoadMetrics.Sync),
+        LongestSyncMilliseconds = Math.Round(GetLongest(ReadIntervals(LoadMetrics.Sync)), 3),
         CpuCores = ReadMean(LoadMetrics.CpuUsed),
+        CpuBusiestThreadShare = ReadMean(LoadMetrics.CpuBusiestThread),
         CpuLimitCores = ReadLast(LoadMetrics.CpuLimit),
         CpuWaitingThreads = ReadMean(LoadMetrics.CpuWaiting),
         CpuDelayMilliseconds = ReadMean(LoadMetrics.CpuDelay),
@@ -51,14 +57,16 @@ internal sealed class LoadReader
         HeapBytes = (long)ReadLast(LoadMetrics.HeapLive),
         HeapLimitBytes = (long)ReadLast(LoadMetrics.HeapLimit),
         Followers = followers is null ? [] : [.. followers.Select(ReadFollower)],
-        Rejections =
-        [
-            .. from limit in s_limits
-               let count = (long)ReadIntervals(limit.Metric, limit.Labels).Sum(static each => each.Sum)
-               where count > 0
-               select new LimitRejections(limit.Limit, count),
-        ],
+        Rejections = ReadRejections(),
     };
+
+    private List<LimitRejections> ReadRejections() =>
+    [
+        .. from limit in s_limits
+           let count = (long)ReadIntervals(limit.Metric, limit.Labels).Sum(static each => each.Sum)
+           where count > 0
+           select new LimitRejections(limit.Limit, count),
+    ];
 
     private FollowerLoad ReadFollower(string id)
     {
@@ -82,6 +90,16 @@ internal sealed class LoadReader
         _period == LoadPeriod.Minute ? GetTypical(intervals, static each => each.Mean)
         : intervals.Sum(static each => each.Sum) / Math.Max(1, intervals.Sum(static each => each.Count)),
         3);
+
+    /// <summary>For a minute, returns the highest value that both its halves have reached, so that only a recurring peak counts.</summary>
+    private double GetLongest(List<Aggregate> intervals)
+    {
+        long middle = (_first + _current) / 2;
+        return _period == LoadPeriod.Recent ? GetMax(intervals)
+            : Math.Min(GetMax(intervals.Where(each => each.Interval < middle)), GetMax(intervals.Where(each => each.Interval >= middle)));
+
+        static double GetMax(IEnumerable<Aggregate> part) => part.Select(static each => each.Max).DefaultIfEmpty().Max();
+    }
 
     /// <summary>Returns the median of the intervals' values, so that a stall or a burst does not count.</summary>
     private double GetTypical(List<Aggregate> intervals, Func<Aggregate, double> getValue) =>

@@ -12,12 +12,24 @@ internal readonly record struct ResourceUsage(
     public static ResourceUsage ReadProcess()
     {
         // Other GCs leave the garbage of the old generation in the heap.
-        GCMemoryInfo blocking = GC.GetGCMemoryInfo(GCKind.FullBlocking), background = GC.GetGCMemoryInfo(GCKind.Background);
-        GCMemoryInfo full = blocking.Index > background.Index ? blocking : background;
+        long live = SelectLiveBytes(Read(GCKind.FullBlocking), Read(GCKind.Background));
         return new ResourceUsage(
             Environment.CpuUsage.TotalTime, Environment.ProcessorCount, CurrentPlatform.Host.ReadCpuContention(),
-            GC.GetTotalPauseDuration(), Math.Max(0, full.HeapSizeBytes - full.FragmentedBytes), MemoryBudget.Process.LimitBytes);
+            GC.GetTotalPauseDuration(), live, MemoryBudget.Process.LimitBytes);
+
+        static (long Index, long Bytes) Read(GCKind kind)
+        {
+            GCMemoryInfo info = GC.GetGCMemoryInfo(kind);
+            return (info.Index, Math.Max(0, info.HeapSizeBytes - info.FragmentedBytes));
+        }
     }
+
+    /// <summary>
+    /// Returns the result of the later GC. If the runtime turns a background GC into a blocking one, as it does for a small heap, it also
+    /// reports an empty background GC with the same index.
+    /// </summary>
+    public static long SelectLiveBytes((long Index, long Bytes) blocking, (long Index, long Bytes) background) =>
+        blocking.Index >= background.Index ? blocking.Bytes : background.Bytes;
 }
 
 /// <summary>Emits a server's use of CPU and memory, and how long it waits for them.</summary>
@@ -65,6 +77,7 @@ internal sealed class ResourceGauges : IDisposable
         (CpuContention before, CpuContention after) = (_previous.Contention, usage.Contention);
         TimeSpan waited = after.Waited - before.Waited;
         _metrics.SetGauge(LoadMetrics.CpuUsed, (usage.Cpu - _previous.Cpu) / elapsed);
+        _metrics.SetGauge(LoadMetrics.CpuBusiestThread, Math.Min((after.BusiestThread - before.BusiestThread) / elapsed, 1));
         _metrics.SetGauge(LoadMetrics.CpuLimit, after.QuotaCores > 0 ? Math.Min(after.QuotaCores, usage.Cores) : usage.Cores);
         _metrics.SetGauge(LoadMetrics.CpuWaiting, waited / elapsed);
         _metrics.SetGauge(LoadMetrics.CpuDelay, waited.TotalMilliseconds / Math.Max(1, after.Waits - before.Waits));

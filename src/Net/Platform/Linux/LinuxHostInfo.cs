@@ -126,9 +126,9 @@ internal sealed partial class LinuxHostInfo : IHostInfo
 
     public CpuContention ReadCpuContention()
     {
-        (TimeSpan waited, long waits) = _waits.Read();
+        (TimeSpan waited, long waits, TimeSpan busiest) = _waits.Read();
         CpuQuota quota = CpuQuota.Read("/proc/self/cgroup", "/sys/fs/cgroup");
-        return new CpuContention(waited, waits, quota.Throttled, quota.Cores);
+        return new CpuContention(waited, waits, quota.Throttled, quota.Cores, busiest);
     }
 
     public long CountThreads() => CountEntries(Threads);

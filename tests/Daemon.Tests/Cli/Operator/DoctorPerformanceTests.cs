@@ -29,6 +29,54 @@ public sealed class DoctorPerformanceTests
         Assert.Equal(exit, run.Exit);
     }
 
+    [Theory]
+    [InlineData("""{"LongestSyncMilliseconds":2000,"CommitMilliseconds":900}""", "disks: some syncs stall for 2.0 s on s1.")]
+    [InlineData("""{"CPUBusiestThreadShare":1,"CPUCores":1,"CPULimitCores":8,"CommitMilliseconds":900}""", "performance: one thread")]
+    public async Task Stall_and_saturated_thread_are_advisories_although_writes_are_slow(string load, string expected)
+    {
+        using StubAgent agent = DoctorStubs.CreateAgent(Voter("s1", load), Voter("s2", "{}"), Voter("s3", "{}"));
+        CliRun run = await agent.Run("doctor", "-only=disks,performance");
+        Assert.StartsWith($"ADVISORY  {expected}", run.Out, StringComparison.Ordinal);
+        Assert.DoesNotContain("Add cores", run.Out, StringComparison.OrdinalIgnoreCase);
+        Assert.Equal(0, run.Exit);
+    }
+
+    [Theory]
+    [InlineData("limits.request_limits.read_rate", "ADVISORY", 0)]
+    [InlineData("limits.request_limits.write_rate", "ADVISORY", 0)]
+    [InlineData("limits.rpc_rate", "ADVISORY", 0)]
+    [InlineData("limits.http_max_conns_per_client", "WARNING", 2)]
+    [InlineData("watches", "WARNING", 2)]
+    public async Task Configured_rate_limit_does_not_change_the_exit_code(string limit, string label, int exit)
+    {
+        using StubAgent agent = DoctorStubs.CreateAgent(Voter("s1", $$"""{"Rejections":[{"Limit":"{{limit}}","Count":500}]}"""));
+        CliRun run = await agent.Run("doctor", "-only=performance");
+        Assert.Matches($"^{label} +performance: server s1 has recently rejected", run.Out);
+        Assert.Equal(exit, run.Exit);
+    }
+
+    [Theory]
+    [InlineData("limits.rpc_rate", 10, "10 requests because of limits.rpc_rate")]
+    [InlineData("watches", 10, "10 blocking queries and streams because of its memory budget")]
+    [InlineData("limits.rpc_rate", 9, null)]
+    public async Task Limit_of_a_client_agent_is_an_advisory(string limit, int count, string? expected)
+    {
+        using StubAgent agent = DoctorStubs.CreateAgent(Voter("s1", "{}"))
+            .Respond("GET /v1/agent/self", DoctorStubs.Self(stats: $$""" "recent_rejections":{"{{limit}}":"{{count}}"} """));
+        CliRun run = await agent.Run("doctor", "-only=performance");
+        Assert.StartsWith(
+            expected is null ? "NOTE" : $"ADVISORY  performance: client agent s1 has recently rejected {expected}. ", run.Out,
+            StringComparison.Ordinal);
+        Assert.Equal(0, run.Exit);
+    }
+
+    [Fact]
+    public async Task Unknown_heap_is_not_shown_as_empty()
+    {
+        using StubAgent agent = DoctorStubs.CreateAgent(Voter("s1", """{"HeapBytes":0,"HeapLimitBytes":104857600}"""));
+        Assert.Contains("s1: heap limit 100 MiB;", (await agent.Run("doctor", "-only=performance")).Out, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Figures_are_shown_and_servers_without_any_cause_no_finding()
     {

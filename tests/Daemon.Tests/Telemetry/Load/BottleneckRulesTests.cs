@@ -7,7 +7,9 @@ public sealed class BottleneckRulesTests
     private static readonly ServerLoad s_busy = new()
     {
         SyncMilliseconds = 12,
+        LongestSyncMilliseconds = 900,
         CpuCores = 2.5,
+        CpuBusiestThreadShare = 0.8,
         CpuLimitCores = 4,
         CpuWaitingThreads = 0.8,
         CpuDelayMilliseconds = 0.2,
@@ -52,6 +54,24 @@ public sealed class BottleneckRulesTests
     [Fact]
     public void Slow_disk_outside_the_quorum_is_not_blamed_for_writes() =>
         Assert.Equal(["syncs take 900 ms on s3"], Find(Lead(s_busy), s_busy, s_busy with { SyncMilliseconds = 900 }));
+
+    [Fact]
+    public void Stalling_disks_are_named_unless_another_finding_explains_them()
+    {
+        ServerLoad stalling = s_busy with { LongestSyncMilliseconds = 2000 };
+        Assert.Equal(["some syncs stall for 2.0 s on all servers"], Find(Lead(stalling), stalling, stalling));
+        Assert.Contains("some syncs stall for 2.0 s on s1", Find(stalling with { CpuWaitingThreads = 3 }));
+        Assert.Equal(
+            ["the GC pauses s3 30% of the time", "syncs take 900 ms on s2", "some syncs stall for 2.0 s on s1"],
+            Find(Lead(stalling, commit: 5000), stalling with { SyncMilliseconds = 900 }, stalling with { GcPauseShare = 0.3 }));
+    }
+
+    [Theory]
+    [InlineData(1.2, 4, "one thread of server s1 is busy 98% of the time, although the server uses only 30% of its 4 cores")]
+    [InlineData(3.8, 4, "server s1 uses 95% of its 4 cores")]
+    [InlineData(0.99, 1, "server s1 uses 99% of its 1 core")]
+    public void Saturated_thread_is_named_only_beside_idle_cores(double used, double cores, string expected) =>
+        Assert.Equal([expected], Find(s_busy with { CpuBusiestThreadShare = 0.98, CpuCores = used, CpuLimitCores = cores }));
 
     [Fact]
     public void Throttled_leader_is_named_instead_of_its_disk_and_links() => Assert.Equal(
@@ -103,12 +123,12 @@ public sealed class BottleneckRulesTests
         [new("s1", "s1", IsVoter: true, Lead(s_busy, roundTrip: 160, fastest: 150)), new("s2", "s2", IsVoter: false, s_busy)]));
 
     [Theory]
-    [InlineData(LimitNames.WriteRate, "requests because of limits.request_limits.write_rate")]
-    [InlineData(LimitNames.HttpConnections, "connections because of limits.http_max_conns_per_client")]
-    [InlineData(LimitNames.Watches, "blocking queries and streams because of its memory budget")]
-    [InlineData("limits.of_a_later_release", "requests because of limits.of_a_later_release")]
+    [InlineData(LimitNames.WriteRate, "requests 40 times, including the agents' retries, because of limits.request_limits.write_rate")]
+    [InlineData(LimitNames.HttpConnections, "40 connections because of limits.http_max_conns_per_client")]
+    [InlineData(LimitNames.Watches, "40 blocking queries and streams because of its memory budget")]
+    [InlineData("limits.of_a_later_release", "40 requests because of limits.of_a_later_release")]
     public void Limit_is_named(string limit, string expected) =>
-        Assert.Equal([$"server s1 has recently rejected 40 {expected}"], Find(s_busy with { Rejections = [new(limit, 40)] }));
+        Assert.Equal([$"server s1 has recently rejected {expected}"], Find(s_busy with { Rejections = [new(limit, 40)] }));
 
     private static ServerLoad Lead(ServerLoad load, double commit = 20, double roundTrip = 3, double fastest = 1, double lag = 25) =>
         load with { CommitMilliseconds = commit, Followers = [new("s2", roundTrip, fastest, lag), new("s3", roundTrip, fastest, lag)] };

@@ -44,10 +44,23 @@ public sealed class CpuContentionTests : IDisposable
         var waits = new ThreadWaits(_root);
         Write("1/schedstat", "9 1000000000 10\n");
         Write("2/schedstat", "9 2000000000 20\n");
-        Assert.Equal((TimeSpan.FromSeconds(3), 30L), waits.Read());
+        Assert.Equal((TimeSpan.FromSeconds(3), 30L, TimeSpan.Zero), waits.Read());
         Directory.Delete(Path.Combine(_root, "2"), recursive: true);
         Write("1/schedstat", "9 2000000000 15\n");
-        Assert.Equal((TimeSpan.FromSeconds(4), 35L), waits.Read());
+        Assert.Equal((TimeSpan.FromSeconds(4), 35L, TimeSpan.Zero), waits.Read());
+    }
+
+    [Fact]
+    public void Busiest_thread_is_the_one_that_ran_longest_since_the_previous_reading()
+    {
+        var waits = new ThreadWaits(_root);
+        Write("1/schedstat", "9000000000 0 1\n");
+        Write("2/schedstat", "1000000000 0 1\n");
+        TimeSpan before = waits.Read().Busiest;
+        Write("1/schedstat", "10000000000 0 2\n");
+        Write("2/schedstat", "4000000000 0 2\n");
+        Write("3/schedstat", "2000000000 0 1\n");
+        Assert.Equal(TimeSpan.FromSeconds(3), waits.Read().Busiest - before);
     }
 
     public void Dispose() => Directory.Delete(_root, recursive: true);

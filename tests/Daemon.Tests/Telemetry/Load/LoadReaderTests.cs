@@ -30,6 +30,34 @@ public sealed class LoadReaderTests
     }
 
     [Fact]
+    public void Single_stall_never_counts_for_the_minute()
+    {
+        Sync(seconds: 60, milliseconds: 2);
+        Sync(seconds: 1, milliseconds: 2000);
+        Assert.Equal(2000, Read(LoadPeriod.Recent).LongestSyncMilliseconds);
+        for (int second = 0; second < 80; second++)
+        {
+            Assert.Equal(2, Read(LoadPeriod.Minute).LongestSyncMilliseconds);
+            Sync(seconds: 1, milliseconds: 2);
+        }
+    }
+
+    [Theory]
+    [InlineData(8)]
+    [InlineData(30)]
+    public void Recurring_stall_counts_until_it_has_ended(int period)
+    {
+        for (int second = 0; second < 180; second++)
+        {
+            Sync(seconds: 1, milliseconds: second % period == 0 ? 2000 : 2);
+            if (second >= 60) Assert.Equal(2000, Read(LoadPeriod.Minute).LongestSyncMilliseconds);
+        }
+
+        Sync(seconds: 40, milliseconds: 2);
+        Assert.Equal(2, Read(LoadPeriod.Minute).LongestSyncMilliseconds);
+    }
+
+    [Fact]
     public void Recent_round_trip_ignores_one_pause()
     {
         MetricSeries heartbeats = _metrics.Series(MetricKind.Sample, LoadMetrics.Heartbeat, new MetricLabel("peer_id", "s2"));
@@ -67,7 +95,7 @@ public sealed class LoadReaderTests
         using var gauges = new ResourceGauges(_metrics, _time, () =>
         {
             TimeSpan age = _time.GetElapsedTime(start);
-            var contention = new CpuContention(age * 2, (long)age.TotalSeconds * 100, age * 0.9, QuotaCores: 0.25);
+            var contention = new CpuContention(age * 2, (long)age.TotalSeconds * 100, age * 0.9, QuotaCores: 0.25, BusiestThread: age / 5);
             return new ResourceUsage(age / 4, Cores: 1, contention, age / 2, 90 << 20, 100 << 20);
         });
         for (int i = 0; i < 8; i++) _time.Advance(TimeSpan.FromSeconds(5));
@@ -75,6 +103,7 @@ public sealed class LoadReaderTests
         ServerLoad load = Read(LoadPeriod.Minute);
 
         Assert.Equal((0.25, 2, 20), (load.CpuCores, load.CpuWaitingThreads, load.CpuDelayMilliseconds));
+        Assert.Equal(0.2, load.CpuBusiestThreadShare);
         Assert.Equal(
             [
                 "the heap of s1 is nearly full, with 90 MiB of 100 MiB, and the GC pauses it 50% of the time",
@@ -91,6 +120,13 @@ public sealed class LoadReaderTests
         Assert.InRange(usage.HeapBytes, 1, usage.HeapLimitBytes);
         Assert.True(usage.Cpu > TimeSpan.Zero && usage.GcPauses > TimeSpan.Zero);
     }
+
+    [Theory]
+    [InlineData(3, 70, 50)]
+    [InlineData(4, 0, 50)]
+    [InlineData(5, 70, 70)]
+    public void Live_heap_comes_from_the_last_full_gc_that_really_ran(long backgroundIndex, long backgroundBytes, long expected) =>
+        Assert.Equal(expected, ResourceUsage.SelectLiveBytes(blocking: (4, 50), background: (backgroundIndex, backgroundBytes)));
 
     private void Sync(int seconds, double milliseconds)
     {

@@ -5,7 +5,13 @@ internal enum BottleneckKind
 {
     Memory,
     Cpu,
+
+    /// <summary>One thread is always busy, while other cores are idle.</summary>
+    Thread,
     Disk,
+
+    /// <summary>Most syncs are fast, but some take very long.</summary>
+    DiskStall,
     Network,
 
     /// <summary>A follower acknowledges entries late, and no figure shows why.</summary>
@@ -21,6 +27,9 @@ internal sealed record Bottleneck(BottleneckKind Kind, string Cause, string Reme
 {
     /// <summary>Whether the cause only delays requests, and so little that a cluster may live with it, as with distant voters.</summary>
     public bool IsMinor { get; init; }
+
+    /// <summary>Whether the cause must not fail the scripts that wait for <c>doctor</c>, however much it slows requests.</summary>
+    public bool IsAdvisory { get; init; }
 
     public string Message => $"{Cause}. {Remedy}";
 }

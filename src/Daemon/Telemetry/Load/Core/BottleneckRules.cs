@@ -14,6 +14,7 @@ internal static class BottleneckRules
     private const double BusyCpuShare = 0.85;
     private const double WaitingThreads = 1;
     private const double SlowSyncMilliseconds = 100;
+    private const double StalledSyncMilliseconds = 1000;
     private const double DistantMilliseconds = 100;
 
     /// <summary>How far the mean round trip of a lossy link exceeds the fastest one. TCP resends a lost packet after 200 ms.</summary>
@@ -30,26 +31,35 @@ internal static class BottleneckRules
     /// <summary>How often a sync or a round trip may have to wait for a core on each server.</summary>
     private const int WakeupsPerOperation = 4;
 
+    private const string UseFasterDisk =
+        "Move the data directory to a faster disk, such as a local SSD, or stop the other programs that use the disk";
+
     private const string ShowTop = "consul-fast operator top shows which clients cause the load";
 
     /// <summary>Returns what limits the cluster: causes before their symptoms, and minor ones last. Empty if it is healthy.</summary>
     public static IReadOnlyList<Bottleneck> Find(IReadOnlyList<ServerFigures> servers)
     {
         double commit = servers.Select(static each => each.Load?.CommitMilliseconds ?? 0).DefaultIfEmpty().Max();
-        List<Bottleneck?> exhausted = [], delays = [FindSlowDisks(servers, commit)];
+        List<Bottleneck?> exhausted = [FindStallingDisks(servers)], delays = [FindSlowDisks(servers, commit)];
         foreach (ServerFigures server in servers)
         {
             if (server.Load is not { } load) continue;
             exhausted.Add(FindMemoryShortage(server.Name, load));
             if (FindCpuShortage(server.Name, load) is { } shortage) exhausted.Add(shortage);
             else delays.Add(FindBusyHost(server.Name, load));
+            exhausted.Add(FindSaturatedThread(server.Name, load));
             delays.AddRange(FindSlowFollowers(server.Name, load, servers));
-            exhausted.AddRange(load.Rejections.Select(rejections => FindLimit(server.Name, rejections)));
+            exhausted.AddRange(load.Rejections.Select(rejections => FindLimit("server", server.Name, rejections)));
         }
 
         IEnumerable<Bottleneck> rated = delays.OfType<Bottleneck>().Select(each => each with { IsMinor = commit < SlowCommitMilliseconds });
         return [.. exhausted.OfType<Bottleneck>().Concat(rated).OrderBy(static each => (each.IsMinor, each.Kind))];
     }
+
+    /// <summary>Returns the limits that a client agent has reached. They affect only that agent's callers, so all are advisories.</summary>
+    public static IEnumerable<Bottleneck> FindClientLimits(string name, IEnumerable<LimitRejections> rejections) =>
+        rejections.Select(each => FindLimit("client agent", name, each)).OfType<Bottleneck>()
+            .Select(static each => each with { IsAdvisory = true });
 
     private static Bottleneck? FindMemoryShortage(string name, ServerLoad load)
     {
@@ -93,6 +103,15 @@ internal static class BottleneckRules
             + FormatCores(load.CpuLimitCores),
             "Move other programs off its host, or add cores");
 
+    private static Bottleneck? FindSaturatedThread(string name, ServerLoad load)
+    {
+        if (load.CpuBusiestThreadShare < BusyCpuShare || IsStrained(load)) return null;
+        string cause = $"one thread of server {name} is busy {FormatShare(load.CpuBusiestThreadShare)} of the time, although the server "
+            + $"uses only {FormatShare(load.CpuCores / load.CpuLimitCores)} of its {FormatCores(load.CpuLimitCores)}";
+        string remedy = $"Spread the requests over more agents, with ?stale for reads, or use faster cores; {ShowTop}";
+        return new(BottleneckKind.Thread, cause, remedy) { IsAdvisory = true };
+    }
+
     private static bool IsStrained(ServerLoad? load) =>
         load is not null && (FindMemoryShortage("", load) ?? FindCpuShortage("", load) ?? FindBusyHost("", load)) is not null;
 
@@ -106,10 +125,23 @@ internal static class BottleneckRules
         ServerFigures[] slow = [.. servers.Where(static each => HasSlowDisk(each.Load))];
         if (slow.Length == 0) return null;
         double[] times = [.. slow.Select(static each => each.Load!.SyncMilliseconds)];
-        string names = slow.Length > 1 && slow.Length == servers.Count ? "all servers" : ListNames(slow);
-        return new(
-            BottleneckKind.Disk, ExplainWrites(commit, times, $"syncs take {FormatRange(times)} on {names}"),
-            "Move the data directory to a faster disk, such as a local SSD, or stop the other programs that use the disk");
+        string cause = ExplainWrites(commit, times, $"syncs take {FormatRange(times)} on {ListNames(slow, servers)}");
+        return new(BottleneckKind.Disk, cause, UseFasterDisk);
+    }
+
+    /// <summary>A mean hides a stall among many fast syncs.</summary>
+    private static bool HasStallingDisk(ServerLoad? load) =>
+        load?.LongestSyncMilliseconds >= StalledSyncMilliseconds && !HasSlowDisk(load)
+        // A GC or a quota can pause the server for that long during a sync. Other programs delay it only by milliseconds.
+        && (FindMemoryShortage("", load) ?? FindCpuShortage("", load)) is null;
+
+    private static Bottleneck? FindStallingDisks(IReadOnlyList<ServerFigures> servers)
+    {
+        ServerFigures[] stalling = [.. servers.Where(static each => HasStallingDisk(each.Load))];
+        if (stalling.Length == 0) return null;
+        string times = FormatRange([.. stalling.Select(static each => each.Load!.LongestSyncMilliseconds)]);
+        string cause = $"some syncs stall for {times} on {ListNames(stalling, servers)}";
+        return new(BottleneckKind.DiskStall, cause, UseFasterDisk) { IsAdvisory = true };
     }
 
     private static IEnumerable<Bottleneck> FindSlowFollowers(string leaderName, ServerLoad leader, IReadOnlyList<ServerFigures> servers)
@@ -156,19 +188,27 @@ internal static class BottleneckRules
             ? FollowerProblem.Lag : FollowerProblem.None;
     }
 
-    private static Bottleneck? FindLimit(string name, LimitRejections rejections)
+    private static Bottleneck? FindLimit(string role, string name, LimitRejections rejections)
     {
         if (rejections.Count < RejectionsMin) return null;
+        long count = rejections.Count;
+        const string SendFewer = $"Raise the limit, or send fewer requests; {ShowTop}";
         (string what, string remedy) = rejections.Limit switch
         {
-            LimitNames.Overload => ("expensive requests", $"Slow down their client; {ShowTop}"),
+            LimitNames.Overload => ($"{count} expensive requests", $"Slow down their client; {ShowTop}"),
             LimitNames.HttpConnections or LimitNames.RpcConnections =>
-                ("connections", "Raise the limit, or let the client use fewer connections; the server's log names its address"),
-            LimitNames.Watches => ("blocking queries and streams", "Close those that are unused, or give the server more memory"),
-            _ => ("requests", $"Raise the limit, or send fewer requests; {ShowTop}"),
+                ($"{count} connections", $"Raise the limit, or let the client use fewer connections; the {role}'s log names its address"),
+            LimitNames.Watches => ($"{count} blocking queries and streams", $"Close those that are unused, or give the {role} more memory"),
+            // An agent retries such a request dozens of times, and the server cannot recognize a retry.
+            LimitNames.ReadRate or LimitNames.WriteRate => ($"requests {count} times, including the agents' retries,", SendFewer),
+            _ => ($"{count} requests", SendFewer),
         };
         string reason = rejections.Limit == LimitNames.Watches ? "its memory budget" : rejections.Limit;
-        return new(BottleneckKind.Limit, $"server {name} has recently rejected {rejections.Count} {what} because of {reason}", remedy);
+        return new(BottleneckKind.Limit, $"{role} {name} has recently rejected {what} because of {reason}", remedy)
+        {
+            // Rate limits are off by default, so the operator wants these rejections.
+            IsAdvisory = rejections.Limit is LimitNames.ReadRate or LimitNames.WriteRate or LimitNames.RpcRate,
+        };
     }
 
     /// <summary>
@@ -178,6 +218,9 @@ internal static class BottleneckRules
         commit >= times.Min() / 2 && commit <= times.Max() * 4 ? $"writes take {FormatTime(commit)}, because {cause}" : cause;
 
     private static string ListNames(IEnumerable<ServerFigures> servers) => string.Join(", ", servers.Select(static each => each.Name));
+
+    private static string ListNames(ServerFigures[] some, IReadOnlyList<ServerFigures> all) =>
+        some.Length > 1 && some.Length == all.Count ? "all servers" : ListNames(some);
 
     private enum FollowerProblem
     {

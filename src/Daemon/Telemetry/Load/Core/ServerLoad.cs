@@ -12,9 +12,18 @@ public sealed record ServerLoad
     /// <summary>The time to write and sync a batch of log entries.</summary>
     public double SyncMilliseconds { get; init; }
 
+    /// <summary>
+    /// The longest of these times. For the last minute, the longest that occurred in both its halves, which ignores a single stall.
+    /// </summary>
+    public double LongestSyncMilliseconds { get; init; }
+
     /// <summary>The CPU time per second.</summary>
     [Field("CPUCores")]
     public double CpuCores { get; init; }
+
+    /// <summary>The CPU time per second of the busiest thread, from 0 to 1.</summary>
+    [Field("CPUBusiestThreadShare")]
+    public double CpuBusiestThreadShare { get; init; }
 
     /// <summary>The cores that the server may use, or its CPU quota if that is lower.</summary>
     [Field("CPULimitCores")]
@@ -57,7 +66,7 @@ public sealed record ServerLoad
 public sealed record FollowerLoad(
     [property: Field("ID")] string Id, double RoundTripMilliseconds, double FastestRoundTripMilliseconds, double LagMilliseconds);
 
-/// <summary>The number of requests or connections that one limit rejected.</summary>
+/// <summary>How often one limit rejected a request or a connection. Each retry counts.</summary>
 /// <param name="Limit">The limit's setting, or <c>watches</c> for the limit on blocking queries and streams.</param>
 [ConsulStruct]
 public sealed record LimitRejections(string Limit, long Count);
