@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using Consul.Fast.Net.Buffers;
 using Consul.Fast.Storage.Files;
-using Consul.Fast.Storage.Log;
 
 namespace Consul.Fast.Storage.Snapshots;
 

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
-using Consul.Fast.EndToEnd.Tests;
 using Consul.Fast.Net.Platform.Linux;
 
 namespace Consul.Fast.Net.Tests.Platform;

@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Text.Json;
 using Consul.Fast.Consensus;
 using Consul.Fast.Net.Buffers;
-using Consul.Fast.Storage.Log;
 using static System.Buffers.Binary.BinaryPrimitives;
 
 namespace Consul.Fast.Storage.Import.Core;
