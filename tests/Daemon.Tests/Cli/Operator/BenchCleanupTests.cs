@@ -51,9 +51,9 @@ public sealed class BenchCleanupTests
         var abandoned = new AbandonedWrites(TimeSpan.FromMinutes(1));
         using var channel = new HttpChannel(_ => Task.FromResult<Stream>(client.GetStream()), abandoned);
         using var giveUp = new CancellationTokenSource();
-        ValueTask<string?> write = channel.ExchangeAsync("PUT / HTTP/1.1\r\n\r\n"u8.ToArray(), needsResult: true, giveUp.Token);
+        Task<string?> write = channel.ExchangeAsync("PUT / HTTP/1.1\r\n\r\n"u8.ToArray(), needsResult: true, giveUp.Token).AsTask();
         await giveUp.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(write.AsTask);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => write);
         channel.Dispose();
 
         Task<int> unfinished = abandoned.WaitAsync();
