@@ -12,14 +12,6 @@ internal readonly record struct HeapState(long Committed, long Live, long Alloca
     public static long Limit =>
         GC.GetConfigurationVariables().TryGetValue("GCHeapHardLimit", out object? limit) ? Convert.ToInt64(limit, null) : 0;
 
-    /// <summary>Other GCs leave the garbage of the old generation in the heap. Returns 0 before the first full GC.</summary>
-    public static long ReadLiveAfterFullCollection()
-    {
-        GCMemoryInfo blocking = GC.GetGCMemoryInfo(GCKind.FullBlocking), background = GC.GetGCMemoryInfo(GCKind.Background);
-        GCMemoryInfo full = blocking.Index > background.Index ? blocking : background;
-        return Math.Max(0, full.HeapSizeBytes - full.FragmentedBytes);
-    }
-
     public static HeapState Now()
     {
         GCMemoryInfo last = GC.GetGCMemoryInfo(GCKind.Any);

@@ -1,5 +1,5 @@
-using Consul.Fast.Daemon.Agent.Memory;
 using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Telemetry.Load;
 using Consul.Fast.Net;
 using Consul.Fast.Storage.Inspection;
 using Consul.Fast.Storage.State;
@@ -30,7 +30,7 @@ internal sealed partial class MemoryWarnings(IServerContext server, ILogger logg
         long limit = MemoryBudget.Process.LimitBytes;
         // The cheap figure includes garbage, so it only rules a shortage out.
         if (GC.GetTotalMemory(forceFullCollection: false) < limit * FullShare) return;
-        long live = HeapState.ReadLiveAfterFullCollection();
+        long live = ResourceUsage.ReadLiveBytes();
         if (live < limit * FullShare || !_heapLog.ShouldLog()) return;
         IEnumerable<string> tables = TableCounts.Count(state).OrderByDescending(static table => table.Value).Take(TablesLogged)
             .Select(static table => $"{table.Value} {table.Key}");

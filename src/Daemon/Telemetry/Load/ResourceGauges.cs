@@ -9,13 +9,14 @@ namespace Consul.Fast.Daemon.Telemetry.Load;
 internal readonly record struct ResourceUsage(
     TimeSpan Cpu, int Cores, CpuContention Contention, TimeSpan GcPauses, long HeapBytes, long HeapLimitBytes)
 {
-    public static ResourceUsage ReadProcess()
+    public static ResourceUsage ReadProcess() => new(
+        Environment.CpuUsage.TotalTime, Environment.ProcessorCount, CurrentPlatform.Host.ReadCpuContention(),
+        GC.GetTotalPauseDuration(), ReadLiveBytes(), MemoryBudget.Process.LimitBytes);
+
+    /// <summary>Returns the heap after the last full GC, because other GCs leave the garbage of the old generation in it.</summary>
+    public static long ReadLiveBytes()
     {
-        // Other GCs leave the garbage of the old generation in the heap.
-        long live = SelectLiveBytes(Read(GCKind.FullBlocking), Read(GCKind.Background));
-        return new ResourceUsage(
-            Environment.CpuUsage.TotalTime, Environment.ProcessorCount, CurrentPlatform.Host.ReadCpuContention(),
-            GC.GetTotalPauseDuration(), live, MemoryBudget.Process.LimitBytes);
+        return SelectLiveBytes(Read(GCKind.FullBlocking), Read(GCKind.Background));
 
         static (long Index, long Bytes) Read(GCKind kind)
         {
