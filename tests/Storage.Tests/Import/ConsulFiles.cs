@@ -3,7 +3,6 @@ using System.Buffers.Binary;
 using Consul.Fast.Consensus;
 using Consul.Fast.Net.Buffers;
 using Consul.Fast.Net.MsgPack;
-using Consul.Fast.Storage.Log;
 
 namespace Consul.Fast.Storage.Tests.Import;
 

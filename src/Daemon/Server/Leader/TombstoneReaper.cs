@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Consul.Fast.Consensus;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.State;
