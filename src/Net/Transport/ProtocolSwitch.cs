@@ -15,6 +15,7 @@ namespace Consul.Fast.Net.Transport;
 /// <remarks>
 /// A connection's mode is unknown until its handshake is over, so only its source address can give it priority. Connections from servers
 /// are classified on a poller of their own, and never wait for a client. All other handshakes share a <see cref="HandshakeQueue"/>.
+/// A server that connects from another address than it advertises, as behind NAT, waits in that queue too.
 /// </remarks>
 /// <param name="handlers">The handler for each mode.</param>
 /// <param name="tls">Certificates and peer verification settings; null if TLS is not configured.</param>

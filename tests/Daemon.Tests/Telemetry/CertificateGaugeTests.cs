@@ -52,7 +52,7 @@ public sealed class CertificateGaugeTests
     public void Each_kind_of_expiry_has_an_alert_and_a_line_in_the_manual()
     {
         string rules = File.ReadAllText(Path.Combine(Checkout.Root(), "examples", "prometheus", "alerts.yml"));
-        string[] manual = File.ReadAllLines(Path.Combine(Checkout.Root(), "docs", "reference", "certificates.md"));
+        string[] manual = File.ReadAllLines(Path.Combine(Checkout.Root(), "docs", "operate", "certificates.md"));
         Assert.All(ExpiryKind.All, kind =>
         {
             string metric = kind.Gauge.Length == 0 ? "none" : $"consul_{kind.Gauge.Replace('.', '_').Replace('-', '_')}";

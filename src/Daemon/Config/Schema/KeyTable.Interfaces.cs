@@ -60,7 +60,7 @@ internal static partial class KeyTable
         new("limits.http_max_conns_per_client", KeyType.Int, Reloadable: true, Default: 200,
             Description: "The maximum number of HTTP connections per client IP. Must not exceed the process's open file limit minus 20. A "
                 + "quarter of that limit, at most 512 descriptors, is never available to clients. Unless this is set, a loopback "
-                + "address may open 10,000 connections, or fewer with a low open file limit, and the [memory budget](memory-budget.md) "
+                + "address may open 10,000 connections, or fewer with a low open file limit, and the [memory budget](limits.md#memory) "
                 + "limits those connections and all blocking queries."),
         new("limits.https_handshake_timeout", KeyType.Duration, Default: "5s",
             Description: "The timeout for the TLS handshake of an HTTPS connection."),

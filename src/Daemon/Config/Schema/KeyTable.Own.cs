@@ -44,7 +44,8 @@ internal static partial class KeyTable
         new("limits.overload_max_delay", KeyType.Duration, Reloadable: true, Default: "10s",
             Description: "How long the queued requests of a flooding client may wait before its further expensive requests are rejected."),
         new("limits.overload_protection", KeyType.Bool, Reloadable: true, Default: true,
-            Description: "Queues expensive requests fairly, and [limits clients that flood the agent](../operate/overload.md) with them."),
+            Description: "Queues expensive requests fairly, and [limits clients that flood the agent](limits.md#expensive-requests) "
+                + "with them."),
         new("limits.peering_import_rate", KeyType.Int, Default: 10_000,
             Description: "The imported nodes, instances and checks that one cluster peer may change per second, after a burst of ten "
                 + "seconds' worth. Further changes are delayed and merged."),

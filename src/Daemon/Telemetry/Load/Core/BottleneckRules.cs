@@ -4,7 +4,7 @@ namespace Consul.Fast.Daemon.Telemetry.Load.Core;
 
 /// <summary>
 /// Turns the servers' figures into causes and remedies. An unknown figure is 0, which is below every threshold. The alerts in
-/// <c>examples/prometheus/alerts.yml</c> and the table in <c>docs/operate/troubleshooting.md</c> repeat the thresholds.
+/// <c>examples/prometheus/alerts.yml</c> repeat the thresholds.
 /// </summary>
 internal static class BottleneckRules
 {
