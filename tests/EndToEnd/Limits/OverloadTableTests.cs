@@ -44,7 +44,8 @@ public sealed class OverloadTableTests
     internal static void AssertRow(string cause, string body)
     {
         string row = Assert.Single(
-            Guide.Read("docs/operate/overload.md").Split('\n'), line => line.StartsWith('|') && line.Contains(cause, StringComparison.Ordinal));
+            Guide.Read("docs/reference/errors.md").Split('\n'),
+            line => line.StartsWith('|') && line.Contains(cause, StringComparison.Ordinal));
         if (row.Split('|')[1].Split('`') is [_, var text, _]) Assert.Contains(text, body, StringComparison.Ordinal);
         else Assert.Empty(body);
     }

@@ -10,7 +10,9 @@ public sealed class DnsPeerTests
         {"node_name":"same","alt_domain":"other.zone","dns_config":{"node_ttl":"7s","service_ttl":{"web":"3s","*":"1s"},"enable_truncate":true}}
         """;
 
-    /// <summary>The queries whose responses differ on purpose, as do all reverse lookups; see the DNS section of <c>docs/reference/differences/api.md</c>.</summary>
+    /// <summary>
+    /// The queries whose responses differ on purpose, as do all reverse lookups; see <c>docs/reference/differences.md</c>.
+    /// </summary>
     private static readonly string[] s_diverging =
     [
         "consul A", "node.consul A", "_web._tcp.consul A", "inner.node.consul A", "web.service.consul TXT", "0a010001.addr.consul AAAA",

@@ -2,7 +2,7 @@ namespace Consul.Fast.Simulation.Tests.Raft;
 
 /// <summary>
 /// Seeded simulations of whole clusters. A failure reports its seed and shape. Set <c>RAFT_SEED=n</c> to run only that seed, or
-/// <c>RAFT_SEEDS=n</c> to run more seeds. See docs/internals/raft-simulation.md.
+/// <c>RAFT_SEEDS=n</c> to run more seeds. See tests/Simulation/README.md.
 /// </summary>
 public class RaftSimulationTests
 {

@@ -5,7 +5,7 @@ namespace Consul.Fast.Simulation.Tests.Raft;
 
 /// <summary>
 /// Runs the seed range in <c>RAFT_SWEEP=first-last</c> against all shapes and reports every failure. Without the variable, runs a few seeds
-/// as a smoke test. See docs/internals/raft-simulation.md.
+/// as a smoke test. See tests/Simulation/README.md.
 /// </summary>
 public class RaftSweepTests(ITestOutputHelper output)
 {
