@@ -93,8 +93,9 @@ internal sealed class GrpcPorts(AgentConfig config, GrpcHost host, TimerWheel ti
     }
 
     /// <summary>
-    /// Waits until the cluster peers have closed their connections, which they do once they have the status of their streams. After that
-    /// status, Consul dials the new leader immediately. After a lost connection, it waits for up to a minute.
+    /// Waits until the cluster peers have closed their connections, which they do once they have the status of their streams. Consul
+    /// ignores the leader that a status names, and tries the servers in turn. If it reaches this stopped server first, it still waits up to
+    /// 64 s, because it never resets its count of failures. Only a leadership transfer well before the stop avoids that.
     /// </summary>
     public async Task WaitForPeersAsync(TimeSpan limit) =>
         await Task.WhenAll(_peerConnections.Keys).WaitAtMostAsync(limit, timers.Time, CancellationToken.None);

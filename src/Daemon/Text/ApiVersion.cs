@@ -2,8 +2,8 @@ namespace Consul.Fast.Daemon.Text;
 
 /// <summary>
 /// The Consul version that the agent behaves as where two versions conflict, selected by <c>api_version</c>. Each conflicting behavior is
-/// one property here and one row in <c>docs/reference/compatibility.md</c>. Additions that conflict with nothing are always on. Servers
-/// may differ in this setting, so the state machine never reads it.
+/// one property here and one row in <c>docs/reference/differences.md</c> or <c>compatibility.md</c>. Additions that conflict with nothing
+/// are always on. Servers may differ in this setting, so the state machine never reads it.
 /// </summary>
 internal sealed class ApiVersion
 {

@@ -78,7 +78,7 @@ internal sealed class FlagSet
 
     /// <summary>
     /// Returns a known flag that follows the first positional argument and was therefore not parsed. Returns null if there is none, or if
-    /// <c>--</c> ended the flags.
+    /// <c>--</c> ended the flags. Consul takes such a flag for an argument, so that <c>join ADDRESS -wan</c> joins the LAN pool.
     /// </summary>
     /// <param name="from">The index of the first positional argument to check; earlier arguments may be arbitrary text.</param>
     public string? Misplaced(int from) => _takesAnything ? null : Arguments.Skip(from).FirstOrDefault(

@@ -19,7 +19,10 @@ internal sealed record HttpConfig
     /// <summary>How long a client may take to send the head of a request.</summary>
     public TimeSpan ReadHeaderTimeout { get; init; } = KeyDefaults.Duration("http_config.read_header_timeout");
 
-    /// <summary>How long a connection may wait for its next request; null for no limit.</summary>
+    /// <summary>
+    /// How long a connection may wait for its next request; null for no limit. Unlike in current Consul, that is the default, because an
+    /// upgrade must not close the connections that earlier releases left open.
+    /// </summary>
     public TimeSpan? IdleTimeout { get; init; }
 
     /// <summary>Headers added to every response, sorted by name.</summary>

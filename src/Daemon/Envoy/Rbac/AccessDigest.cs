@@ -15,7 +15,9 @@ namespace Consul.Fast.Daemon.Envoy.Rbac;
 /// </remarks>
 internal sealed class AccessDigest
 {
+    /// <summary>Must change whenever the meaning of the text does, because proxies report the digests of earlier releases.</summary>
     private const string FormatName = "access1";
+
     private const string Everything = "any";
     private const int HashBytes = 10;
 

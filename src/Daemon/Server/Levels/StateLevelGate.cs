@@ -61,7 +61,8 @@ internal sealed class StateLevelGate(
 
     /// <summary>
     /// Runs a command on a scratch copy of the state, because only a write that succeeds may raise the level. The state includes every
-    /// earlier proposal, so a failure is as valid as one from the log.
+    /// earlier proposal, so a failure is as valid as one from the log. A success is no guarantee: a concurrent write can still make the
+    /// command fail after the level was raised for it.
     /// </summary>
     /// <returns>The result if the command fails, otherwise null.</returns>
     public async ValueTask<ProposalResult?> FindFailureAsync(byte[] command, int level)

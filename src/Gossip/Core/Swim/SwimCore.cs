@@ -111,6 +111,7 @@ internal sealed partial class SwimCore
     /// <summary>Picks random members that can relay a query response.</summary>
     public int PickHelpers(Span<int> picks) => PickRandom(picks, default(CanRelay));
 
+    /// <summary>Saturates, because old updates would override new ones after a wrap.</summary>
     private static uint Next(uint number) => number == uint.MaxValue ? number : number + 1;
 
     private void StartTimers()
