@@ -21,7 +21,7 @@ public sealed class MemoryBudgetTests
     }
 
     [Fact]
-    public void Kv_store_leaves_room_for_a_second_copy_or_for_the_history_of_a_deletion()
+    public void Kv_store_leaves_space_for_a_second_copy_or_for_the_history_of_a_deletion()
     {
         Assert.Equal(72 * MiB, new MemoryBudget(192 * MiB).KvStoreBytes);
         Assert.InRange(2 * s_server.KvStoreBytes, 1, s_server.LimitBytes / 4 * 3);

@@ -10,7 +10,8 @@ namespace Consul.Fast.Daemon.Cli.Migrate;
 /// <summary>What a snapshot shows to stop working. A running server's state is streamed, so its host needs no spare memory.</summary>
 /// <param name="Problem">Why the cluster must not move; null if it may.</param>
 /// <param name="KvBytes">The size that the KV store will have.</param>
-internal sealed record ClusterInspection(SnapshotCompatibility Compatibility, string? Problem, IReadOnlyList<string> Notes, long KvBytes = 0)
+internal sealed record ClusterInspection(
+    SnapshotCompatibility Compatibility, string? Problem, IReadOnlyList<string> Notes, long KvBytes = 0)
 {
     private const string Hint = "save a current snapshot and pass it with -snapshot";
 

@@ -8,7 +8,7 @@ using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Config.Sources;
 using Consul.Fast.Daemon.Pki.Mesh;
 using Consul.Fast.Daemon.Pools;
-using Consul.Fast.Daemon.Server;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Gossip.Wire.Security;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Import;
@@ -93,8 +93,8 @@ internal sealed class HostInspection(ImportRehearsal? import = null)
         const string Topic = "cluster state";
         if (state.Problem is { } problem) Add(Problem, Topic, problem);
         foreach (string note in state.Notes) Add(Note, Topic, note);
-        long kvLimit = KvStoreQuota.GetLimit(config?.Limits.KvMaxStoreSize ?? 0, MemoryBudget.Process);
-        if (config is not { Server.Enabled: false } && KvStoreQuota.DescribeShortage(state.KvBytes, kvLimit) is { } shortage)
+        long kvLimit = MemoryBudget.Process.GetKvStoreLimit(config?.Limits.KvMaxStoreSize ?? 0);
+        if (config is not { Server.Enabled: false } && KvLimits.DescribeShortage(state.KvBytes, kvLimit) is { } shortage)
             Add(Note, "memory", $"with the memory that this command has, {shortage}");
         if (KeepsDirectory && config is not null) InspectDisabledFeatures(config, state.Compatibility);
         if (!HasRaftData) return;

@@ -63,7 +63,7 @@ internal sealed record MemoryBudget(long LimitBytes)
 
     // Servers
 
-    /// <summary>The KV store and its history. Leaves room for a second copy, which a restore or a lagging follower needs.</summary>
+    /// <summary>The KV store and its history. Leaves space for a second copy, which a restore or a lagging follower needs.</summary>
     public long KvStoreBytes => 3 * Share(8);
 
     /// <summary>The history that one recursive delete may add, in addition to a full store.</summary>
@@ -86,6 +86,9 @@ internal sealed record MemoryBudget(long LimitBytes)
 
     /// <summary>Returns the share of the catalogs that all peers together have exported to this cluster.</summary>
     public long GetImportBytes(PeeringLimits peering) => LimitBytes / 100 * peering.MaxHeapPercent;
+
+    /// <summary>Returns the KV store's limit for a value of <see cref="LimitConfig.KvMaxStoreSize"/>; 0 if there is none.</summary>
+    public long GetKvStoreLimit(long configured) => configured == 0 ? KvStoreBytes : Math.Max(configured, 0);
 
     /// <summary>Returns the number of blocking queries and streams over HTTP, which may use a third of the limit.</summary>
     public long GetWatches(bool isServer) => Share(3) / (isServer ? ServerWatchBytes : ClientWatchBytes);

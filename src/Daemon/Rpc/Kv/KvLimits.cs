@@ -16,6 +16,9 @@ internal static class KvLimits
 
     private const string StoreFull = "KV store is full";
 
+    /// <summary>A store of this fraction of its limit deserves a warning.</summary>
+    private const double NearlyFull = 0.9;
+
     public static readonly string KeyTooLong = $"Key is too long: the limit is {MaxKeyLength} bytes";
 
     public static bool IsKeyTooLong(string error) => error.EndsWith(KeyTooLong, StringComparison.Ordinal);
@@ -25,6 +28,11 @@ internal static class KvLimits
 
     public static string DescribeLargeDeletion(long limit) => $"{StoreFull}: the history would need more than {FormatSize(limit)} "
         + "to retain this delete; delete the history rule first, or delete smaller prefixes";
+
+    /// <summary>Returns the warning for a store that is nearly full or above its limit, and null for any other.</summary>
+    public static string? DescribeShortage(long size, long limit) => limit == 0 || size < limit * NearlyFull ? null
+        : $"the KV store has {FormatSize(size)}, and writes that grow it beyond {FormatSize(limit)} are rejected; "
+            + $"give the servers more memory, or raise {LimitConfig.KvMaxStoreSizeKey}";
 
     public static bool IsStoreFull(string error) => error.Contains(StoreFull, StringComparison.Ordinal);
 

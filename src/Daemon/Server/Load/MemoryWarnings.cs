@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Telemetry.Load;
 using Consul.Fast.Net;
 using Consul.Fast.Storage.Inspection;
@@ -25,7 +26,7 @@ internal sealed partial class MemoryWarnings(IServerContext server, ILogger logg
     public void Check()
     {
         ClusterState state = server.Store.Current;
-        if (KvStoreQuota.DescribeShortage(KvStoreSize.Measure(state), server.KvQuota.Limit) is { } shortage && _kvLog.ShouldLog())
+        if (KvLimits.DescribeShortage(KvStoreSize.Measure(state), server.KvQuota.Limit) is { } shortage && _kvLog.ShouldLog())
             LogKvStoreFull(logger, shortage);
         long limit = MemoryBudget.Process.LimitBytes;
         // The cheap figure includes garbage, so it only rules a shortage out.
@@ -38,8 +39,8 @@ internal sealed partial class MemoryWarnings(IServerContext server, ILogger logg
     }
 
     [LoggerMessage(6871, LogLevel.Warning, "memory is nearly full, and the server exits when it runs out; add memory, or delete data: "
-        + "used={Used}MiB limit={Limit}MiB largest_tables={Tables}")]
-    private static partial void LogHeapFull(ILogger logger, long used, long limit, string tables);
+        + "used={Used}MiB limit={Limit}MiB largest_tables={LargestTables}")]
+    private static partial void LogHeapFull(ILogger logger, long used, long limit, string largestTables);
 
     [LoggerMessage(6872, LogLevel.Warning, "{Shortage}")]
     private static partial void LogKvStoreFull(ILogger logger, string shortage);

@@ -29,8 +29,11 @@ internal sealed partial class KvStoreQuota(
     /// <summary>Small locks may exceed the limit by this fraction of it.</summary>
     private const int LockSpaceDivisor = 8;
 
-    /// <summary>A store of this fraction of its limit deserves a warning.</summary>
-    private const double NearlyFull = 0.9;
+    /// <summary>
+    /// What writes below a lock's folder may add to a store that was already above the limit. Small, because every election grants it
+    /// again, also to a program that keeps adding keys there.
+    /// </summary>
+    private const int BelowLockBytesPerTerm = 64 * 1024;
 
     private readonly Lock _gate = new();
     private readonly LogThrottle _rejectionLog = LogThrottle.OncePer(TimeSpan.FromMinutes(1), time);
@@ -48,21 +51,13 @@ internal sealed partial class KvStoreQuota(
     public long ConfiguredLimit { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     /// <summary>The limit in bytes; 0 if there is none.</summary>
-    public long Limit => GetLimit(ConfiguredLimit, budget);
+    public long Limit => budget.GetKvStoreLimit(ConfiguredLimit);
 
     /// <summary>
     /// The most history that the recursive deletes of one request may add. History retains a whole delete, whatever the rule's size, and a
     /// server that ran out of memory while applying it would do so again at every start.
     /// </summary>
     private long DeletionLimit => Math.Max(ConfiguredLimit, budget.KvDeletionBytes);
-
-    /// <summary>Returns the limit in bytes for a value of the setting; 0 if there is none.</summary>
-    public static long GetLimit(long configured, MemoryBudget budget) => configured == 0 ? budget.KvStoreBytes : Math.Max(configured, 0);
-
-    /// <summary>Returns the warning for a store that is nearly full or above its limit, and null for any other.</summary>
-    public static string? DescribeShortage(long size, long limit) => limit == 0 || size < limit * NearlyFull ? null
-        : $"the KV store has {KvLimits.FormatSize(size)}, and writes that grow it beyond {KvLimits.FormatSize(limit)} are rejected; "
-            + $"give the servers more memory, or raise {LimitConfig.KvMaxStoreSizeKey}";
 
     public Reservation Reserve(KvsRequest request) => Reserve(request, Add(default, request.Op, request.DirEnt));
 
@@ -108,9 +103,9 @@ internal sealed partial class KvStoreQuota(
         long bytes = growth.RowBytes + growth.HistoryBytes;
         // History must not keep a client from acquiring or releasing a lock that needs no further space.
         if (bytes <= 0 || (!demand.HasData && growth.RowBytes <= 0)) return default;
-        long lockSpace = limit / LockSpaceDivisor;
-        return ReserveExactly(
-            bytes, limit, demand.HasLargeValue ? 0 : !demand.HasData ? lockSpace : IsBelowLocks(request) ? lockSpace / 2 : 0);
+        WriteKind kind = demand.HasLargeValue ? WriteKind.Data
+            : !demand.HasData ? WriteKind.Lock : IsBelowLocks(request) ? WriteKind.BelowLock : WriteKind.Data;
+        return ReserveExactly(bytes, limit, kind);
     }
 
     /// <summary>Returns whether all data that a request stores is below the folders of held locks.</summary>
@@ -124,8 +119,7 @@ internal sealed partial class KvStoreQuota(
     private bool IsBelowLock(string op, DirEntry entry) =>
         !default(Demand).With(op, entry).HasData || store.Current.IsBelowLockFolder(entry.Key);
 
-    /// <param name="lockSpace">How much of the space for locks the write may use.</param>
-    private Reservation ReserveExactly(long bytes, long limit, long lockSpace)
+    private Reservation ReserveExactly(long bytes, long limit, WriteKind kind)
     {
         long size;
         lock (_gate)
@@ -137,12 +131,23 @@ internal sealed partial class KvStoreQuota(
             (ulong, ulong, long) period = (consensus.Status.Term, state.LastRestoreIndex(watches: null), limit);
             _lockSpaceStart = Math.Max(limit, period == _period ? Math.Min(_lockSpaceStart, size) : size);
             _period = period;
-            if (size + reserved + bytes <= (lockSpace > 0 ? _lockSpaceStart + lockSpace : limit)) return Grant(bytes);
+            if (size + reserved + bytes <= GetMaxSize(limit, kind)) return Grant(bytes);
         }
 
         metrics.IncrCounter("kvs.store.rejected");
         if (_rejectionLog.ShouldLog()) LogRejected(logger, size, KvStoreSize.MeasureHistory(store.Current), limit);
         return new Reservation(quota: null, bytes: 0, KvLimits.DescribeFullStore(limit));
+    }
+
+    private long GetMaxSize(long limit, WriteKind kind)
+    {
+        long lockSpace = limit / LockSpaceDivisor;
+        return kind switch
+        {
+            WriteKind.Lock => _lockSpaceStart + lockSpace,
+            WriteKind.BelowLock => Math.Max(limit + (lockSpace / 2), _lockSpaceStart + Math.Min(lockSpace / 2, BelowLockBytesPerTerm)),
+            _ => limit,
+        };
     }
 
     private Reservation Grant(long bytes)
@@ -155,6 +160,14 @@ internal sealed partial class KvStoreQuota(
         "KV store is full, rejecting writes that grow it; add memory, raise " + LimitConfig.KvMaxStoreSizeKey
         + ", or delete keys or history: bytes={Bytes} history_bytes={HistoryBytes} limit={Limit}")]
     private static partial void LogRejected(ILogger logger, long bytes, long historyBytes, long limit);
+
+    /// <summary>Determines how far a write may exceed the limit.</summary>
+    private enum WriteKind
+    {
+        Data,
+        BelowLock,
+        Lock,
+    }
 
     /// <summary>The space of one write. Must be disposed exactly once, after the write was applied or has failed.</summary>
     public readonly struct Reservation(KvStoreQuota? quota, long bytes, string? error) : IDisposable

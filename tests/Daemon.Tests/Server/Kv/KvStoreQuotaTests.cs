@@ -110,6 +110,20 @@ public sealed class KvStoreQuotaTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Writes_below_a_lock_add_little_to_a_store_that_is_already_above_its_limit()
+    {
+        await AcceptAsync($"/v1/kv/app/lock?acquire={await _server.CreateSessionAsync()}");
+        for (int i = 0; i < 10; i++) await AcceptAsync($"/v1/kv/large/{i}", Value(500_000));
+        long size = Size;
+        _server.KvQuota.ConfiguredLimit = size / 2;
+
+        int count = 0;
+        while (count < 100 && (await _server.PutAsync($"/v1/kv/app/jobs/{count}", Value(4000))).Status == 200) count++;
+
+        Assert.InRange(Size - size, 60_000, 64 * 1024);
+    }
+
+    [Fact]
     public async Task Released_lock_gives_its_folder_no_space()
     {
         string session = await _server.CreateSessionAsync();

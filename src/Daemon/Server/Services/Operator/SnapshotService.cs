@@ -157,7 +157,7 @@ internal sealed class SnapshotService(
             List<string> warnings = [.. omissions, .. state.Warnings, .. compatibility.Findings];
             if (compatibility.UsesPeering && !server.Config.Connect.PeeringEnabled) warnings.Add(SnapshotCompatibility.PeeringDisabled);
             if (pausesPeerings) warnings.Add(peerings.Warning);
-            if (KvStoreQuota.DescribeShortage(KvStoreSize.Measure(server.Store.Current), server.KvQuota.Limit) is { } shortage)
+            if (KvLimits.DescribeShortage(KvStoreSize.Measure(server.Store.Current), server.KvQuota.Limit) is { } shortage)
                 warnings.Add(shortage);
             return warnings;
         }
