@@ -2,7 +2,6 @@ using System.Runtime.InteropServices;
 using Consul.Fast.Daemon.Agent;
 using Consul.Fast.Daemon.Agent.Certificates;
 using Consul.Fast.Daemon.Agent.Certificates.Renewal;
-using Consul.Fast.Daemon.Agent.Memory;
 using Consul.Fast.Daemon.AutoJoin;
 using Consul.Fast.Daemon.Cli;
 using Consul.Fast.Daemon.Config;

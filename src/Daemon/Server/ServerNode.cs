@@ -1,6 +1,5 @@
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Acl;
-using Consul.Fast.Daemon.Agent.Memory;
 using Consul.Fast.Daemon.Audit;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Grpc;

@@ -12,7 +12,7 @@ internal sealed class ChartCluster : IDisposable
     public const int ServerHeapMiB = 150, ClientHeapMiB = 75;
 
     /// <summary>A killed server stays in the cluster, and a busy machine causes no election.</summary>
-    private const string Patience =
+    private const string RelaxedServers =
         """-hcl=autopilot { cleanup_dead_servers = false } performance { raft_multiplier = 3 rpc_hold_timeout = "30s" }""";
 
     private readonly ClosedCluster _files = new();
@@ -82,7 +82,7 @@ internal sealed class ChartCluster : IDisposable
             NodeName = node,
             Server = false,
             Environment = HeapLimit.Variables(heapMiB),
-            Flags = [$"-node={node}", "-bind=127.0.0.1", "-client=127.0.0.1", "-data-dir=data", AgentOptions.RelaxedGossipFlag, Patience, .. flags],
+            Flags = [$"-node={node}", "-bind=127.0.0.1", "-client=127.0.0.1", "-data-dir=data", AgentOptions.RelaxedGossipFlag, RelaxedServers, .. flags],
         }));
         return _all[^1];
     }

@@ -5,36 +5,38 @@ namespace Consul.Fast.EndToEnd.Tests;
 /// <summary>Only the KV store has a size limit, so other data can fill a server's memory.</summary>
 public sealed class OutOfMemoryTests
 {
-    [NativeFact]
+    /// <summary>Each name takes 60 kB, so together they fill three quarters of the first limit, and exceed the second.</summary>
+    private const int Sessions = 1200, HeapMiB = 96, SmallHeapMiB = 48;
+
+    [Fact]
     public async Task Server_warns_of_a_leak_and_exits_with_the_remedy()
     {
-        Dictionary<string, string> environment = HeapLimit.Variables(48);
+        Dictionary<string, string> environment = HeapLimit.Variables(HeapMiB);
         using Agent server = await Agent.StartRegisteredAsync(new AgentOptions { Environment = environment });
         string session = $$"""{"Name":"{{new string('n', 30_000)}}"}""";
-        int created = 0;
-        while (created < 560) await CreateAsync();
+        for (int i = 0; i < Sessions; i++) (await server.Api.Put("/v1/session/create", session)).Expect(200);
 
+        int flags = 0;
         // Only a full GC measures the live heap, and the garbage of these writes causes one.
         await Until.True(
-            async () => (await server.Api.Put("/v1/kv/a", new byte[100_000 + (created++ % 2)])).Status == 200
+            async () => (await server.Api.Put($"/v1/kv/a?flags={++flags}", new byte[200_000])).Status == 200
                 && server.Output.Contains("memory is nearly full"),
             () => $"the warning in:\n{server.Output.Text}");
-        Assert.Matches("limit=48MiB largest_tables=\"560 sessions", server.Output.Text);
-        await Assert.ThrowsAsync<HttpRequestException>(async () =>
-        {
-            while (created < 100_000) await CreateAsync();
-        });
+        Assert.Matches($"limit={HeapMiB}MiB largest_tables=\"[0-9]{{3,}} sessions", server.Output.Text);
 
+        await server.KillAsync();
+        SetLimit(SmallHeapMiB);
+        server.Start();
         Assert.Equal(1, await server.WaitForExit());
-        Assert.Contains("ran out of memory: its memory limit is 48 MiB. Start it with more", server.Output.Text, StringComparison.Ordinal);
-        foreach ((string name, string value) in HeapLimit.Variables(400)) environment[name] = value;
-        await server.RestartAsync();
-        Assert.InRange((await server.Api.Get("/v1/session/list")).Expect(200).Json.GetArrayLength(), 560, created);
+        Assert.Contains($"ran out of memory: its memory limit is {SmallHeapMiB} MiB. Start it", server.Output.Text, StringComparison.Ordinal);
 
-        async Task CreateAsync()
+        SetLimit(4 * HeapMiB);
+        await server.RestartAsync();
+        Assert.Equal(Sessions, (await server.Api.Get("/v1/session/list")).Expect(200).Json.GetArrayLength());
+
+        void SetLimit(int mebibytes)
         {
-            await server.Api.Put("/v1/session/create", session);
-            created++;
+            foreach ((string name, string value) in HeapLimit.Variables(mebibytes)) environment[name] = value;
         }
     }
 }

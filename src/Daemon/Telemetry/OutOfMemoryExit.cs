@@ -1,7 +1,7 @@
 using System.Runtime.ExceptionServices;
 using Consul.Fast.Daemon.Config.Runtime;
 
-namespace Consul.Fast.Daemon.Agent.Memory;
+namespace Consul.Fast.Daemon.Telemetry;
 
 /// <summary>
 /// Ends an agent that cannot continue for lack of memory, with a message that names the limit and the remedy. The message is prepared at
