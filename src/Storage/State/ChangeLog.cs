@@ -23,6 +23,9 @@ internal sealed class ChangeLog<T>(long maxBytes)
     /// <summary>The index from which states are known to continue the history that readers have seen.</summary>
     public ulong SettledAt => Volatile.Read(ref _settledAt);
 
+    /// <summary>Returns the most changes that a log of this size retains.</summary>
+    public static int GetCapacity(long maxBytes) => (int)Math.Max(1, maxBytes / BytesPerSlot);
+
     /// <summary>Starts the log at a snapshot. Must be called before the log is shared.</summary>
     /// <param name="index">An index after which the snapshot has no changes for this log.</param>
     /// <param name="replacesState">
@@ -41,7 +44,7 @@ internal sealed class ChangeLog<T>(long maxBytes)
         }
 
         if (changes.Count == 0) return;
-        if (_slots.Length == 0) _slots = new T[Math.Max(1, maxBytes / BytesPerSlot)];
+        if (_slots.Length == 0) _slots = new T[GetCapacity(maxBytes)];
         long end = _end;
         foreach (TChange change in changes)
         {

@@ -65,7 +65,13 @@ internal sealed partial class StateEdit(StateTables tables)
     /// <summary>The keys that changed since the last <see cref="NextBatch"/>, in commit order.</summary>
     public List<KvChange> KvChanges { get; } = [];
 
-    /// <summary>The index of the last purge of a key since the last <see cref="NextBatch"/>, or 0.</summary>
+    /// <summary>The most changes that the KV change log retains. A larger recursive delete records only the keys with a history.</summary>
+    public int KvLogCapacity { get; init; } = ChangeLog<KvLogEntry>.GetCapacity(StateStore.DefaultKvLogBytes);
+
+    /// <summary>
+    /// The index through which the KV change log must be evicted, because a key was purged or a delete was not recorded since the last
+    /// <see cref="NextBatch"/>; or 0.
+    /// </summary>
     public ulong KvPurgeIndex { get; set; }
 
     /// <summary>The nodes, instances and checks that changed since the last <see cref="NextBatch"/>, in commit order.</summary>
@@ -135,7 +141,7 @@ internal sealed partial class StateEdit(StateTables tables)
     }
 
     public Savepoint Save() =>
-        new(Freeze(), _batch, Changes.Count, KvChanges.Count, CatalogChanges.Count, ImportChanges.Count, LockDelays.Count);
+        new(Freeze(), _batch, Changes.Count, KvChanges.Count, KvPurgeIndex, CatalogChanges.Count, ImportChanges.Count, LockDelays.Count);
 
     public void Rollback(Savepoint savepoint)
     {
@@ -144,6 +150,7 @@ internal sealed partial class StateEdit(StateTables tables)
         Reset(savepoint.Tables);
         Changes.Truncate(savepoint.ChangeCount);
         CollectionsMarshal.SetCount(KvChanges, savepoint.KvChangeCount);
+        KvPurgeIndex = savepoint.KvPurgeIndex;
         CollectionsMarshal.SetCount(CatalogChanges, savepoint.CatalogChangeCount);
         CollectionsMarshal.SetCount(ImportChanges, savepoint.ImportChangeCount);
         CollectionsMarshal.SetCount(LockDelays, savepoint.LockDelayCount);
@@ -175,6 +182,6 @@ internal sealed partial class StateEdit(StateTables tables)
 
     /// <summary>The state that a failed command rolls back to.</summary>
     public readonly record struct Savepoint(
-        StateTables Tables, ulong Batch, int ChangeCount, int KvChangeCount, int CatalogChangeCount, int ImportChangeCount,
-        int LockDelayCount);
+        StateTables Tables, ulong Batch, int ChangeCount, int KvChangeCount, ulong KvPurgeIndex, int CatalogChangeCount,
+        int ImportChangeCount, int LockDelayCount);
 }

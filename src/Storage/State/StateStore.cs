@@ -28,7 +28,7 @@ public sealed class StateStore(
     private readonly ApplyTimings _timings = new(metrics ?? NoMetrics.Instance);
     private readonly ChunkAssembler _chunks = new();
     private readonly LockDelayTable _lockDelays = new(time);
-    private readonly StateEdit _edit = new(StateTables.Empty);
+    private readonly StateEdit _edit = new(StateTables.Empty) { KvLogCapacity = ChangeLog<KvLogEntry>.GetCapacity(kvLogBytes) };
 
     /// <summary>Held while a state is published, so that a capture on another thread gets the results that belong to its tables.</summary>
     private readonly Lock _publishing = new();

@@ -35,6 +35,23 @@ public sealed class KvStoreLimitTests
             .Select(n => $$$"""{"KV":{"Verb":"set","Key":"job/{{{number}}}/{{{n}}}","Value":"{{{value}}}"}}"""))}]");
     }
 
+    [Fact]
+    public async Task Small_server_deletes_a_full_store_of_tiny_keys_after_a_restore()
+    {
+        using Agent server = await Agent.StartRegisteredAsync(new AgentOptions { Environment = HeapLimit.Variables(75) });
+        int written = 0;
+        while ((await server.Api.Put("/v1/txn", $"[{string.Join(',', Enumerable.Range(0, 128)
+            .Select(_ => $$$"""{"KV":{"Verb":"set","Key":"d/{{{written++:D7}}}","Value":"MTIzNDU2Nzg="}}"""))}]")).Status == 200)
+        {
+            Assert.InRange(written, 1, 1_000_000);
+        }
+
+        (await server.Api.Put("/v1/snapshot", (await server.Api.Get("/v1/snapshot")).Expect(200).Body)).Expect(200);
+
+        (await server.Api.Delete("/v1/kv/d/?recurse")).Expect(200);
+        (await server.Api.Put("/v1/kv/new", "1")).Expect(200);
+    }
+
     /// <summary>A version needs several times the memory of a small key, so retaining this delete would end the server.</summary>
     private static async Task AssertHistoryCannotTakeTheKeysAsync(Agent server)
     {

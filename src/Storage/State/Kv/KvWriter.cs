@@ -87,10 +87,15 @@ internal static class KvWriter
     {
         int count = edit.Kv.WithPrefix(prefix).CountRest();
         if (count == 0) return;
-        edit.KvChanges.EnsureCapacity(edit.KvChanges.Count + count);
+        // The changes of small keys need about as much memory as the keys, so those that neither the log nor a history retains are omitted.
+        bool isLogged = count <= edit.KvLogCapacity;
+        if (isLogged) edit.KvChanges.EnsureCapacity(edit.KvChanges.Count + count);
+        else edit.KvPurgeIndex = index;
+        ByteMap<KvHistoryRule> rules = edit.Rows(KvHistoryTables.Rules).Freeze();
         foreach (KvRow row in edit.Kv.WithPrefix(prefix))
         {
             Unlink(edit, row);
+            if (!isLogged && KvHistoryTables.FindRule(rules.All(), row.Key) is null) continue;
             edit.KvChanges.Add(new KvChange(index, count <= DetachedRowsMax ? row.Detach() : row, After: null));
         }
 

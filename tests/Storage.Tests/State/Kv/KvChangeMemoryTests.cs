@@ -42,6 +42,20 @@ public sealed class KvChangeMemoryTests
         Assert.Empty(GetRetainedArrays().Except(leaves));
     }
 
+    [Fact]
+    public void Delete_that_exceeds_the_change_log_records_only_keys_with_a_history()
+    {
+        var edit = new StateEdit(_edit.Freeze()) { KvLogCapacity = Keys - 1 };
+        edit.Set(KvHistoryTables.Rules, "config/01"u8.ToArray(), new KvHistoryRule());
+        StateEdit.Savepoint before = edit.Save();
+
+        KvWriter.DeleteTree(edit, index: 1000, "config/"u8);
+
+        Assert.Equal((10, 1000UL, 0), (edit.KvChanges.Count, edit.KvPurgeIndex, edit.Kv.Freeze().Count));
+        edit.Rollback(before);
+        Assert.Equal(0UL, edit.KvPurgeIndex);
+    }
+
     private static string GetKey(int number) => $"config/{number:D3}";
 
     private IEnumerable<byte[]> GetRetainedArrays() =>
