@@ -92,7 +92,9 @@ internal sealed class DoctorChecks(DoctorClient client, Diagnosis diagnosis, Rem
 
         await new KeyringDiagnosis(client, diagnosis, remedies).RunAsync(agent);
         await new MeshDiagnosis(client, diagnosis, remedies, _certificates).RunAsync();
-        await new ServiceDiagnosis(client, diagnosis, remedies).RunAsync(agent);
+        if (servers.ShortOfMemory is { } name)
+            diagnosis.MarkSkipped(Areas.Services, $"the memory of {name} is nearly full, and reading the whole catalog could exhaust it");
+        else await new ServiceDiagnosis(client, diagnosis, remedies).RunAsync(agent);
         if (agent is not null) await new DnsDiagnosis(client, diagnosis, remedies).RunAsync(agent);
     }
 }

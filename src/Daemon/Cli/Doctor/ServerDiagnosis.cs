@@ -1,5 +1,6 @@
 using System.Globalization;
 using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Pki;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Net.GoCompat;
@@ -23,6 +24,9 @@ internal sealed class ServerDiagnosis(DoctorClient client, Diagnosis diagnosis, 
     /// <summary>Whether a server has reported that it is the leader.</summary>
     public bool HasLeader { get; private set; }
 
+    /// <summary>The name of a server that a large request might end for lack of memory, or null.</summary>
+    public string? ShortOfMemory { get; private set; }
+
     /// <returns>Whether the servers' reports were read.</returns>
     public async Task<bool> RunAsync()
     {
@@ -43,6 +47,8 @@ internal sealed class ServerDiagnosis(DoctorClient client, Diagnosis diagnosis, 
 
     private async Task CheckAsync(SurveyedServer[] servers)
     {
+        ShortOfMemory = Array.Find(servers, static each =>
+            each.Figures.Load is { HeapLimitBytes: > 0 } load && load.HeapBytes >= load.HeapLimitBytes * MemoryBudget.NearlyFull)?.Name;
         await ReportFencedAsync(servers);
         if (servers.Any(static each => each.InRaft && (each.IsAbandoned || each.FenceReason.Length > 0)))
         {
@@ -78,7 +84,8 @@ internal sealed class ServerDiagnosis(DoctorClient client, Diagnosis diagnosis, 
 
     private Task CheckWithAutopilotAsync(bool isCounted = false)
     {
-        diagnosis.MarkUnknown(s_reportAreas, "not reported by servers running Consul or an earlier Consul.Fast version");
+        diagnosis.MarkUnknown(
+            s_reportAreas, "not reported by servers running Consul or an earlier Consul.Fast version, or through such a client agent");
         return new AutopilotDiagnosis(client, diagnosis, remedies).RunAsync(isCounted);
     }
 

@@ -14,6 +14,9 @@ internal sealed record MemoryBudget(long LimitBytes)
     /// <summary>The most memory that decoded rows need per encoded byte, if they have many short tags and metadata.</summary>
     public const int DecodedPerEncodedByte = 8;
 
+    /// <summary>The fraction of the limit from which a server may not survive a large request. The GC needs some of the rest.</summary>
+    public const double NearlyFull = 0.7;
+
     /// <summary>A server's memory for a blocking query or a stream, with its connection.</summary>
     private const int ServerWatchBytes = 10 << 10;
 

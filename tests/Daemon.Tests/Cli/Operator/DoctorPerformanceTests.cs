@@ -77,6 +77,16 @@ public sealed class DoctorPerformanceTests
         Assert.Contains("s1: heap limit 100 MiB;", (await agent.Run("doctor", "-only=performance")).Out, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(69, false)]
+    [InlineData(70, true)]
+    public async Task Catalog_is_not_read_from_a_server_that_is_short_of_memory(int heapBytes, bool isSkipped)
+    {
+        using StubAgent agent = DoctorStubs.CreateAgent(Voter("s1", $$"""{"HeapBytes":{{heapBytes}},"HeapLimitBytes":100}"""));
+        string output = (await agent.Run("doctor", "-only=performance,services")).Out;
+        Assert.Equal(isSkipped, output.Contains("SKIPPED   services: the memory of s1 is nearly full", StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task Figures_are_shown_and_servers_without_any_cause_no_finding()
     {
