@@ -26,6 +26,7 @@ internal sealed class AgentRunner(
         if (await start.RunAsync(process.StartAsync, cancellation) is { } startExitCode) return startExitCode;
         _logger.Running();
         if (HeapState.Limit is > 0 and var limit) _logger.MemoryLimited(limit >> 20);
+        if (HeapState.IsLimitVariableMalformed) _logger.MemoryLimitIgnored();
         await StartupHints.LogAsync(context, process, _logger);
         // The multiplier also applies to client agents and to dev mode, whose own timeout is too short for any trim.
         var rules = new HeapRules(RaftTimings.ForMultiplier(context.Config.Raft.Multiplier).Heartbeat);

@@ -102,6 +102,9 @@ internal static partial class LogLifecycle
     [LoggerMessage(5030, LogLevel.Information, "Heap size is limited by the container or DOTNET_GCHeapHardLimit: limit={MiB}MiB")]
     public static partial void MemoryLimited(this ILogger logger, long miB);
 
+    [LoggerMessage(5039, LogLevel.Warning, "DOTNET_GCHeapHardLimit must be a hexadecimal number of bytes, such as 10000000 for 256 MiB")]
+    public static partial void MemoryLimitIgnored(this ILogger logger);
+
     [LoggerMessage(5320, LogLevel.Information, "Configuration files have changed, reloading")]
     public static partial void ConfigFilesChanged(this ILogger logger);
 

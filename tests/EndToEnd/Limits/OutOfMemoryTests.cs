@@ -8,6 +8,13 @@ public sealed class OutOfMemoryTests
     /// <summary>Each name takes 60 kB, so together they fill three quarters of the first limit, and exceed the second.</summary>
     private const int Sessions = 1200, HeapMiB = 96, SmallHeapMiB = 48;
 
+    [NativeFact]
+    public async Task Limit_with_a_unit_gets_a_warning()
+    {
+        using Agent agent = await Agent.StartAsync(new AgentOptions { Environment = new() { ["DOTNET_GCHeapHardLimit"] = "256MiB" } });
+        await Until.True(() => agent.Output.Contains("DOTNET_GCHeapHardLimit must be a hexadecimal number"), "the warning");
+    }
+
     [Fact]
     public async Task Server_warns_of_a_leak_and_exits_with_the_remedy()
     {

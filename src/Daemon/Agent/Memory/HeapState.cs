@@ -12,6 +12,10 @@ internal readonly record struct HeapState(long Committed, long Live, long Alloca
     public static long Limit =>
         GC.GetConfigurationVariables().TryGetValue("GCHeapHardLimit", out object? limit) ? Convert.ToInt64(limit, null) : 0;
 
+    /// <summary>The runtime silently ignores a value with a unit or a prefix.</summary>
+    public static bool IsLimitVariableMalformed =>
+        Environment.GetEnvironmentVariable("DOTNET_GCHeapHardLimit") is { } value && !value.All(char.IsAsciiHexDigit);
+
     public static HeapState Now()
     {
         GCMemoryInfo last = GC.GetGCMemoryInfo(GCKind.Any);
