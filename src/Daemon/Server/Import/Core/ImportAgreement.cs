@@ -50,7 +50,8 @@ internal sealed class ImportAgreement(string id, ConsulPosition position, Cluste
         {
             return new ImportStep.Wait(
                 WaitCause.ClusterMissing, "this server has joined an imported cluster, but has none of its data; start that cluster's "
-                + "other servers. If none of them has the data, delete consul-import.json and raft-fast on every server to import again");
+                + "other servers. If none of them has the data, stop all servers, delete consul-import.json and raft-fast on each, and "
+                + "start them to import again once the other agents show them as failed");
         }
 
         return other is null ? Nominate(alive, peers) : new ImportStep.Wait(
