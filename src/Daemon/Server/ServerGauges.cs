@@ -120,7 +120,7 @@ internal sealed class ServerGauges : IDisposable
         _instances.Record(counts.Instances);
         _kvEntries.Record(counts.KvEntries);
         _metrics.SetGauge("kvs.ttl.active", state.KvTtlCount);
-        _metrics.SetGauge("kvs.store.bytes", KvStoreSize.Measure(state));
+        _metrics.SetGauge("kvs.store.bytes", _server.KvQuota.Measure(state));
         _metrics.SetGauge("kvs.store.limit_bytes", _server.KvQuota.Limit);
         ReportKvHistory(state);
         _billable.Record(state.Usage(watches: null).Value.BillableServiceInstances);

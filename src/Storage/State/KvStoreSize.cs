@@ -32,6 +32,13 @@ public static class KvStoreSize
         return MeasureTombstones(state.Tables.Tombstones.Count, state.Tables.TombstoneKeyBytes);
     }
 
+    /// <summary>Returns the part of <see cref="MeasureTombstones(ClusterState)"/> that is their keys.</summary>
+    public static long MeasureTombstoneKeys(ClusterState state)
+    {
+        ArgumentNullException.ThrowIfNull(state);
+        return state.Tables.TombstoneKeyBytes;
+    }
+
     /// <summary>Returns the part of <see cref="Measure"/> that is history.</summary>
     public static long MeasureHistory(ClusterState state)
     {

@@ -57,7 +57,7 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
     private HttpTestServer _http = null!;
 
     private TestServer(ServerConfig options, TimeProvider time, string name, string datacenter, TestAcl? acl, AclConfig? access, PrimaryRouting? routing,
-        ApiVersion version)
+        ApiVersion version, MemoryBudget budget)
     {
         Acl = acl?.Routing ?? routing
             ?? new PrimaryRouting(isEnabled: false, datacenter, datacenter, static () => false) { HasMesh = true };
@@ -73,7 +73,7 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
         if (access is { Enabled: true }) Tokens = new LocalTokenResolver(Config, Store, () => access.Tokens.AgentMaster, time, NullLogger.Instance);
         if (Tokens.IsEnabled) WriteOrder = new WriteOrder(Store);
         NodeSpellings = new NodeSpellings(Store);
-        KvQuota = new KvStoreQuota(Store, Raft, new MemoryBudget(4L << 30), time, Metrics, NullLogger.Instance);
+        KvQuota = new KvStoreQuota(Store, Raft, budget, time, Metrics, NullLogger.Instance);
         Levels = new StateLevelGate(Raft, Store, id => FindLevelTags(id), () => SecondaryMembers, time, NullLogger.Instance);
         Commands = new CommandProposer(Raft, levels: Levels, envelopes: new CommandEnvelopes(this), order: WriteOrder);
         Gate = new LeaderGate(this);
@@ -252,11 +252,12 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
 
     public static async Task<TestServer> StartAsync(
         HttpOptions? http = null, ServerConfig? options = null, TimeProvider? time = null, string name = "n1",
-        string datacenter = "dc1", TestAcl? acl = null, AclConfig? access = null, bool isEmpty = false, PrimaryRouting? routing = null)
+        string datacenter = "dc1", TestAcl? acl = null, AclConfig? access = null, bool isEmpty = false, PrimaryRouting? routing = null,
+        long memoryLimit = 4L << 30)
     {
         var server = new TestServer(
             options ?? new ServerConfig { RpcHoldTimeout = TimeSpan.FromMilliseconds(300) }, time ?? TimeProvider.System, name, datacenter, acl, access,
-            routing, http?.ApiVersion ?? ApiVersion.V110);
+            routing, http?.ApiVersion ?? ApiVersion.V110, new MemoryBudget(memoryLimit));
         http ??= new HttpOptions();
         server._http = await HttpTestServer.StartAsync(server.Map, http with { Node = http.Node with { Name = "n1", Datacenter = datacenter } });
         if (isEmpty) return server;

@@ -56,7 +56,7 @@ internal sealed class TombstoneReaper(
     private bool IsShortOfSpace()
     {
         ClusterState state = store.Current;
-        return Quota?.Limit is > 0 and long limit && KvStoreSize.MeasureTombstones(state) > Math.Max(0, limit - KvStoreSize.Measure(state));
+        return Quota?.Limit is > 0 and long limit && KvStoreSize.MeasureTombstones(state) > Math.Max(0, limit - Quota.Measure(state));
     }
 
     /// <returns>False if a proposal failed.</returns>

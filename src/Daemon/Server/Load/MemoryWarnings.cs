@@ -14,9 +14,6 @@ namespace Consul.Fast.Daemon.Server.Load;
 /// </summary>
 internal sealed partial class MemoryWarnings(IServerContext server, ILogger logger)
 {
-    /// <summary>Leaves time to act, because the GC itself needs some of the rest.</summary>
-    private const double FullShare = 0.7;
-
     private const int TablesLogged = 5;
 
     private readonly LogThrottle _heapLog = LogThrottle.OncePer(TimeSpan.FromMinutes(1), server.Time);
@@ -26,13 +23,13 @@ internal sealed partial class MemoryWarnings(IServerContext server, ILogger logg
     public void Check()
     {
         ClusterState state = server.Store.Current;
-        if (KvLimits.DescribeShortage(KvStoreSize.Measure(state), server.KvQuota.Limit) is { } shortage && _kvLog.ShouldLog())
+        if (KvLimits.DescribeShortage(server.KvQuota.Measure(state), server.KvQuota.Limit) is { } shortage && _kvLog.ShouldLog())
             LogKvStoreFull(logger, shortage);
         long limit = MemoryBudget.Process.LimitBytes;
         // The cheap figure includes garbage, so it only rules a shortage out.
-        if (GC.GetTotalMemory(forceFullCollection: false) < limit * FullShare) return;
+        if (GC.GetTotalMemory(forceFullCollection: false) < limit * MemoryBudget.NearlyFull) return;
         long live = ResourceUsage.ReadLiveBytes();
-        if (live < limit * FullShare || !_heapLog.ShouldLog()) return;
+        if (live < limit * MemoryBudget.NearlyFull || !_heapLog.ShouldLog()) return;
         IEnumerable<string> tables = TableCounts.Count(state).OrderByDescending(static table => table.Value).Take(TablesLogged)
             .Select(static table => $"{table.Value} {table.Key}");
         LogHeapFull(logger, live >> 20, limit >> 20, string.Join(", ", tables));

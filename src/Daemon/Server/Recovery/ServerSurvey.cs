@@ -200,7 +200,7 @@ internal sealed class ServerSurvey(
             StateLevel = levels.Level,
             IgnoresIdempotencyKeys = levels.IgnoresKeys,
             RaftMultiplier = config.Raft.Multiplier,
-            KvStoreBytes = KvStoreSize.Measure(server.Store.Current),
+            KvStoreBytes = server.KvQuota.Measure(server.Store.Current),
             KvHistoryBytes = KvStoreSize.MeasureHistory(server.Store.Current),
             KvStoreLimitBytes = server.KvQuota.Limit,
             Load = server.Load?.Read(LoadPeriod.Minute),

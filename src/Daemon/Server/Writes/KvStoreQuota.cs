@@ -59,6 +59,13 @@ internal sealed partial class KvStoreQuota(
     /// </summary>
     private long DeletionLimit => Math.Max(ConfiguredLimit, budget.KvDeletionBytes);
 
+    /// <summary>
+    /// Returns the size that counts toward the limit. The keys of tombstones count only to protect the memory, so they first use what a
+    /// lower configured limit leaves of the store's share.
+    /// </summary>
+    public long Measure(ClusterState state) => KvStoreSize.Measure(state)
+        - (Limit is > 0 and long limit ? Math.Clamp(budget.KvStoreBytes - limit, 0, KvStoreSize.MeasureTombstoneKeys(state)) : 0);
+
     public Reservation Reserve(KvsRequest request) => Reserve(request, Add(default, request.Op, request.DirEnt));
 
     public Reservation Reserve(TxnRequest request)
@@ -94,7 +101,7 @@ internal sealed partial class KvStoreQuota(
         {
             // Upper bounds take at most half of the free space, so that a burst of rewrites cannot make the store look full.
             long reserved = Volatile.Read(ref _reserved);
-            if (demand.MaxBytes <= ((limit - KvStoreSize.Measure(store.Current)) / 2) - reserved) return Grant(demand.MaxBytes);
+            if (demand.MaxBytes <= ((limit - Measure(store.Current)) / 2) - reserved) return Grant(demand.MaxBytes);
         }
 
         var command = new LevelBuffer();
@@ -127,7 +134,7 @@ internal sealed partial class KvStoreQuota(
             // A write is published before it is released, so this order counts it at least once.
             long reserved = Volatile.Read(ref _reserved);
             ClusterState state = store.Current;
-            size = KvStoreSize.Measure(state);
+            size = Measure(state);
             (ulong, ulong, long) period = (consensus.Status.Term, state.LastRestoreIndex(watches: null), limit);
             _lockSpaceStart = Math.Max(limit, period == _period ? Math.Min(_lockSpaceStart, size) : size);
             _period = period;

@@ -14,7 +14,7 @@ public sealed class KvStoreQuotaTests : IAsyncLifetime
 
     private TestServer _server = null!;
 
-    private long Size => KvStoreSize.Measure(_server.Store.Current);
+    private long Size => _server.KvQuota.Measure(_server.Store.Current);
 
     public async Task InitializeAsync()
     {
@@ -124,6 +124,19 @@ public sealed class KvStoreQuotaTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Keys_of_tombstones_do_not_count_toward_a_limit_that_leaves_memory_for_them()
+    {
+        string key = new('k', 1000);
+        await AcceptAsync($"/v1/kv/{key}");
+        await _server.DeleteAsync($"/v1/kv/{key}");
+        long withKeys = Size;
+
+        _server.KvQuota.ConfiguredLimit = 2 * Length;
+
+        Assert.Equal((withKeys - key.Length, withKeys), (Size, KvStoreSize.Measure(_server.Store.Current)));
+    }
+
+    [Fact]
     public async Task Released_lock_gives_its_folder_no_space()
     {
         string session = await _server.CreateSessionAsync();
@@ -208,7 +221,7 @@ public sealed class KvStoreQuotaTests : IAsyncLifetime
         await _server.DeleteAsync("/v1/kv/deleted");
         string session = await _server.CreateSessionAsync();
         await AcceptAsync($"/v1/kv/lock?acquire={session}");
-        long size = Size;
+        long size = KvStoreSize.Measure(_server.Store.Current);
         byte[] snapshot = await _server.Http.Client.GetByteArrayAsync(new Uri("/v1/snapshot", UriKind.Relative));
         await _server.DeleteAsync("/v1/operator/kv-history/");
         await _server.DeleteAsync("/v1/kv/?recurse");
@@ -217,7 +230,7 @@ public sealed class KvStoreQuotaTests : IAsyncLifetime
 
         Assert.Equal(200, (await _server.PutAsync("/v1/snapshot", snapshot)).Status);
 
-        Assert.Equal(size, Size);
+        Assert.Equal(size, KvStoreSize.Measure(_server.Store.Current));
         await RejectAsync("/v1/kv/new");
         await AcceptAsync($"/v1/kv/new?acquire={session}");
     }
@@ -264,7 +277,12 @@ public sealed class KvStoreQuotaTests : IAsyncLifetime
         $$$"""{"KV":{"Verb":"{{{verb}}}","Key":"{{{key}}}","Value":"{{{Convert.ToBase64String(new byte[length])}}}","Session":"{{{session}}}"}}""";
 
     /// <summary>Sets the limit to the current size, and returns it.</summary>
-    private long FillUp() => _server.KvQuota.ConfiguredLimit = Size;
+    private long FillUp()
+    {
+        // The size depends on whether a limit is configured.
+        _server.KvQuota.ConfiguredLimit = 1;
+        return _server.KvQuota.ConfiguredLimit = Size;
+    }
 
     private async Task<Reply> AcceptAsync(string target, string body = "")
     {

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Server;
 
-/// <summary>A queue whose tombstones take 1,000 bytes each, in a KV store with a limit of 100,000 bytes.</summary>
+/// <summary>A queue whose tombstones take 1,000 bytes each, in a KV store whose limit of 100,000 bytes is all its memory.</summary>
 public sealed class TombstoneSpaceTests : IAsyncLifetime
 {
     private readonly FakeTimeProvider _time = new();
@@ -15,7 +15,7 @@ public sealed class TombstoneSpaceTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        _server = await TestServer.StartAsync();
+        _server = await TestServer.StartAsync(memoryLimit: 200_000);
         _server.KvQuota.ConfiguredLimit = 100_000;
         _reaper = new TombstoneReaper(_server.Store, _server.Commands, _time, NullLogger.Instance) { Quota = _server.KvQuota };
     }

@@ -7,7 +7,6 @@ using Consul.Fast.Daemon.Server.Restore;
 using Consul.Fast.Net;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.Snapshots;
-using Consul.Fast.Storage.State;
 using Consul.Fast.Storage.State.Downgrade;
 using Microsoft.Extensions.Logging;
 
@@ -157,7 +156,7 @@ internal sealed class SnapshotService(
             List<string> warnings = [.. omissions, .. state.Warnings, .. compatibility.Findings];
             if (compatibility.UsesPeering && !server.Config.Connect.PeeringEnabled) warnings.Add(SnapshotCompatibility.PeeringDisabled);
             if (pausesPeerings) warnings.Add(peerings.Warning);
-            if (KvLimits.DescribeShortage(KvStoreSize.Measure(server.Store.Current), server.KvQuota.Limit) is { } shortage)
+            if (KvLimits.DescribeShortage(server.KvQuota.Measure(server.Store.Current), server.KvQuota.Limit) is { } shortage)
                 warnings.Add(shortage);
             return warnings;
         }
