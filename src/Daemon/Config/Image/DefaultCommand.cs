@@ -15,7 +15,7 @@ internal static class DefaultCommand
     private const string DataDirKey = "data_dir";
 
     private const string IsolationRemedy = """
-        The agent would have no leader: it has no stored state, and no setting to bootstrap or join a cluster. Set one of these:
+        The agent would have no leader until it is joined: it has no stored state, and no setting to bootstrap or join. Set one of these:
             CONSUL_FAST_DEV=true                                    a development agent, which stores nothing
             CONSUL_FAST_SERVER=true CONSUL_FAST_BOOTSTRAP_EXPECT=1  a single server
             CONSUL_FAST_RETRY_JOIN=ADDRESS                          a member of a cluster
