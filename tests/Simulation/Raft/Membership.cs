@@ -40,7 +40,7 @@ internal static class Membership
             ? AdditionRules.Decide(configuration, first.Id, first.Address)
             : AdditionRules.Decide(configuration, server.Id, address);
         if (plan.Change is null || plan.Removals.Contains(leader.Id)) return false;
-        // An older peer would go on replying for a voter after its own removal.
+        // An older peer would keep replying for a voter after its own removal.
         if (plan.Removals.Count > 0 && cluster.Shape.HasOlderPeers) return false;
         leader.Change(plan.Removals is [{ } id, ..] ? new ConfigurationChange(ConfigurationChangeKind.Remove, id, "") : plan.Change);
         return true;
