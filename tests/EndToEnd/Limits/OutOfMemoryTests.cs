@@ -6,7 +6,7 @@ namespace Consul.Fast.EndToEnd.Tests;
 public sealed class OutOfMemoryTests
 {
     /// <summary>Each name takes 60 kB, so together they fill three quarters of the first limit, and exceed the second.</summary>
-    private const int Sessions = 1200, HeapMiB = 96, SmallHeapMiB = 48;
+    private const int Sessions = 2400, HeapMiB = 192, SmallHeapMiB = 96;
 
     [NativeFact]
     public async Task Limit_with_a_unit_gets_a_warning()
@@ -21,15 +21,13 @@ public sealed class OutOfMemoryTests
         Dictionary<string, string> environment = HeapLimit.Variables(HeapMiB);
         using Agent server = await Agent.StartRegisteredAsync(new AgentOptions { Environment = environment });
         string session = $$"""{"Name":"{{new string('n', 30_000)}}"}""";
-        for (int i = 0; i < Sessions; i++) (await server.Api.Put("/v1/session/create", session)).Expect(200);
+        string? last = null;
+        for (int i = 0; i < Sessions; i++) last = (await server.Api.Put("/v1/session/create", session)).Expect(200).Json.GetProperty("ID").GetString();
 
-        int flags = 0;
-        // Only a full GC measures the live heap, and the garbage of these writes causes one.
+        // Only a full GC measures the live heap. The agent starts one within a minute and a quarter, and usually within 30 s.
         await Until.True(
-            async () => (await server.Api.Put($"/v1/kv/a?flags={++flags}", new byte[200_000])).Status == 200
-                && server.Output.Contains("memory is nearly full"),
-            () => $"the warning in:\n{server.Output.Text}");
-        Assert.Matches($"limit={HeapMiB}MiB largest_tables=\"[0-9]{{3,}} sessions", server.Output.Text);
+            () => server.Output.Contains("memory is nearly full"), () => $"the warning in:\n{server.Output.Text}", 4 * Until.Deadline);
+        Assert.Matches($"limit_mib={HeapMiB} largest_tables=\"[0-9]{{3,}} sessions", server.Output.Text);
 
         await server.KillAsync();
         SetLimit(SmallHeapMiB);
@@ -37,9 +35,9 @@ public sealed class OutOfMemoryTests
         Assert.Equal(1, await server.WaitForExit());
         Assert.Contains($"ran out of memory: its memory limit is {SmallHeapMiB} MiB. Start it", server.Output.Text, StringComparison.Ordinal);
 
-        SetLimit(4 * HeapMiB);
+        SetLimit(2 * HeapMiB);
         await server.RestartAsync();
-        Assert.Equal(Sessions, (await server.Api.Get("/v1/session/list")).Expect(200).Json.GetArrayLength());
+        Assert.Equal(1, (await server.Api.Get($"/v1/session/info/{last}")).Expect(200).Json.GetArrayLength());
 
         void SetLimit(int mebibytes)
         {

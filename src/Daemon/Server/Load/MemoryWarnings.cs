@@ -36,7 +36,7 @@ internal sealed partial class MemoryWarnings(IServerContext server, ILogger logg
     }
 
     [LoggerMessage(6871, LogLevel.Warning, "memory is nearly full, and the server exits when it runs out; add memory, or delete data: "
-        + "used={Used}MiB limit={Limit}MiB largest_tables={LargestTables}")]
+        + "used_mib={Used} limit_mib={Limit} largest_tables={LargestTables}")]
     private static partial void LogHeapFull(ILogger logger, long used, long limit, string largestTables);
 
     [LoggerMessage(6872, LogLevel.Warning, "{Shortage}")]
