@@ -30,10 +30,10 @@ internal sealed partial class KvStoreQuota(
     private const int LockSpaceDivisor = 8;
 
     /// <summary>
-    /// What writes below a lock's folder may add to a store that was already above the limit. Small, because every election grants it
-    /// again, also to a program that keeps adding keys there.
+    /// The space for locks in a store that is already too large. Small, because every election grants it again, also to a program that
+    /// keeps adding locks.
     /// </summary>
-    private const int BelowLockBytesPerTerm = 64 * 1024;
+    private const int LockBytesPerTerm = 128 * 1024;
 
     private readonly Lock _gate = new();
     private readonly LogThrottle _rejectionLog = LogThrottle.OncePer(TimeSpan.FromMinutes(1), time);
@@ -149,10 +149,13 @@ internal sealed partial class KvStoreQuota(
     private long GetMaxSize(long limit, WriteKind kind)
     {
         long lockSpace = limit / LockSpaceDivisor;
+        long perTerm = Math.Min(lockSpace, LockBytesPerTerm);
+        // The full space is granted again only as far as the memory allows.
+        long start = Math.Min(_lockSpaceStart, Math.Max(limit, budget.KvStoreBytes));
         return kind switch
         {
-            WriteKind.Lock => _lockSpaceStart + lockSpace,
-            WriteKind.BelowLock => Math.Max(limit + (lockSpace / 2), _lockSpaceStart + Math.Min(lockSpace / 2, BelowLockBytesPerTerm)),
+            WriteKind.Lock => Math.Max(start + lockSpace, _lockSpaceStart + perTerm),
+            WriteKind.BelowLock => Math.Max(limit + (lockSpace / 2), _lockSpaceStart + (perTerm / 2)),
             _ => limit,
         };
     }

@@ -123,6 +123,26 @@ public sealed class KvStoreQuotaTests : IAsyncLifetime
         Assert.InRange(Size - size, 60_000, 64 * 1024);
     }
 
+    /// <summary>A changed limit has the effect of an election. A memory limit of 8 MB gives the store a share of 3 MB.</summary>
+    [Theory]
+    [InlineData(8_000_000, 128 * 1024)]
+    [InlineData(80_000_000, 2_000_000 / 8)]
+    public async Task Locks_get_their_full_space_again_only_while_the_store_fits_its_memory(long memoryLimit, long space)
+    {
+        await _server.DisposeAsync();
+        _server = await TestServer.StartAsync(memoryLimit: memoryLimit);
+        string session = await _server.CreateSessionAsync();
+        _server.KvQuota.ConfiguredLimit = -1;
+        for (int i = 0; i < 8; i++) await AcceptAsync($"/v1/kv/large/{i}", Value(500_000));
+        long size = Size;
+        _server.KvQuota.ConfiguredLimit = 2_000_000;
+
+        int count = 0;
+        while (count < 100 && (await _server.PutAsync($"/v1/kv/locks/{count}?acquire={session}", Value(4000))).Status == 200) count++;
+
+        Assert.InRange(Size - size, space - 5000, space);
+    }
+
     [Fact]
     public async Task Keys_of_tombstones_do_not_count_toward_a_limit_that_leaves_memory_for_them()
     {
