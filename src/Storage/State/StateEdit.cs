@@ -20,6 +20,8 @@ internal sealed partial class StateEdit(StateTables tables)
 
     public ByteMapEdit<byte[]> KvBySession { get; } = new(tables.KvBySession);
 
+    public ByteMapEdit<int> KvLockFolders { get; } = new(tables.KvLockFolders);
+
     public ByteMapEdit<ulong> Tombstones { get; } = new(tables.Tombstones);
 
     /// <summary>The total length of the keys in <see cref="Tombstones"/>, maintained by <see cref="TombstoneCommands"/>.</summary>
@@ -96,6 +98,7 @@ internal sealed partial class StateEdit(StateTables tables)
     private StateTables FreezeTables() => new(
         Kv.Freeze(),
         KvBySession.Freeze(),
+        KvLockFolders.Freeze(),
         Tombstones.Freeze(),
         TombstoneKeyBytes,
         Nodes.Freeze(),
@@ -120,6 +123,7 @@ internal sealed partial class StateEdit(StateTables tables)
         _import = null;
         Kv.Reset(version.Kv);
         KvBySession.Reset(version.KvBySession);
+        KvLockFolders.Reset(version.KvLockFolders);
         Tombstones.Reset(version.Tombstones);
         TombstoneKeyBytes = version.TombstoneKeyBytes;
         Nodes.Reset(version.Nodes);

@@ -6,6 +6,7 @@ namespace Consul.Fast.Storage.State;
 /// <summary>One version of all tables. Names and IDs in keys are lowercased; key parts are separated by a zero byte.</summary>
 /// <param name="Kv">By key.</param>
 /// <param name="KvBySession">Locked keys, by session ID and key.</param>
+/// <param name="KvLockFolders">The number of locked keys directly in a folder, by the folder with its slash.</param>
 /// <param name="Tombstones">Raft index of the deletion, by key or by deleted prefix.</param>
 /// <param name="TombstoneKeyBytes">The total length of the keys in <paramref name="Tombstones"/>.</param>
 /// <param name="Nodes">By name.</param>
@@ -26,6 +27,7 @@ namespace Consul.Fast.Storage.State;
 internal sealed record StateTables(
     KvTable Kv,
     [property: Derived] ByteMap<byte[]> KvBySession,
+    [property: Derived] ByteMap<int> KvLockFolders,
     ByteMap<ulong> Tombstones,
     long TombstoneKeyBytes,
     ByteMap<Node> Nodes,
@@ -47,6 +49,7 @@ internal sealed record StateTables(
     public static readonly StateTables Empty = new(
         KvTable.Empty,
         ByteMap<byte[]>.Empty,
+        ByteMap<int>.Empty,
         ByteMap<ulong>.Empty,
         TombstoneKeyBytes: 0,
         ByteMap<Node>.Empty,

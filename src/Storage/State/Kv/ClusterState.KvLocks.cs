@@ -1,16 +1,13 @@
-using Consul.Fast.Storage.Tables;
-
 namespace Consul.Fast.Storage.State;
 
 public sealed partial class ClusterState
 {
-    /// <summary>Returns whether a key is anywhere below the folder of a held lock, other than the root. Visits every lock.</summary>
+    /// <summary>Returns whether a key is anywhere below the folder of a held lock, other than the root.</summary>
     public bool IsBelowLockFolder(ReadOnlySpan<byte> key)
     {
-        foreach (ByteMapEntry<byte[]> held in Tables.KvBySession.All())
+        for (int slash = key.LastIndexOf((byte)'/'); slash > 0; slash = key[..slash].LastIndexOf((byte)'/'))
         {
-            int slash = held.Value.AsSpan().LastIndexOf((byte)'/');
-            if (slash > 0 && key.StartsWith(held.Value.AsSpan(0, slash + 1))) return true;
+            if (Tables.KvLockFolders.TryGet(key[..(slash + 1)], out _)) return true;
         }
 
         return false;

@@ -182,6 +182,7 @@ internal static class KvWriter
     private static void MoveLock(StateEdit edit, byte[] key, string from, string to)
     {
         if (from == to) return;
+        if (from.Length == 0 || to.Length == 0) CountLock(edit, key, to.Length > 0 ? 1 : -1);
         var lockKey = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
         if (from.Length > 0)
         {
@@ -193,6 +194,16 @@ internal static class KvWriter
         lockKey.Clear();
         AddLockKey(ref lockKey, to, key);
         edit.KvBySession.Set(lockKey.Span, key);
+    }
+
+    private static void CountLock(StateEdit edit, ReadOnlySpan<byte> key, int change)
+    {
+        int slash = key.LastIndexOf((byte)'/');
+        if (slash <= 0) return;
+        ReadOnlySpan<byte> folder = key[..(slash + 1)];
+        int count = edit.KvLockFolders.Get(folder) + change;
+        if (count > 0) edit.KvLockFolders.Set(folder, count);
+        else edit.KvLockFolders.Remove(folder);
     }
 
     private static void AddLockKey(ref KeyBuilder lockKey, string session, byte[] key)

@@ -156,12 +156,27 @@ public sealed class KvStoreQuotaTests : IAsyncLifetime
         Assert.Equal((withKeys - key.Length, withKeys), (Size, KvStoreSize.Measure(_server.Store.Current)));
     }
 
-    [Fact]
-    public async Task Released_lock_gives_its_folder_no_space()
+    [Theory]
+    [InlineData("PUT", "/v1/kv/app/last?release=SESSION")]
+    [InlineData("PUT", "/v1/session/destroy/SESSION")]
+    [InlineData("DELETE", "/v1/kv/app/last")]
+    [InlineData("DELETE", "/v1/kv/app/?recurse")]
+    [InlineData("DELETE", "/v1/kv/?recurse")]
+    public async Task Folder_has_space_until_its_last_lock_ends(string method, string target)
     {
         string session = await _server.CreateSessionAsync();
-        await AcceptAsync($"/v1/kv/app/lock?acquire={session}");
-        await AcceptAsync($"/v1/kv/app/lock?release={session}");
+        await AcceptAsync($"/v1/kv/app/first?acquire={session}");
+        await AcceptAsync($"/v1/kv/app/last?acquire={session}");
+        await AcceptAsync($"/v1/kv/app/first?release={session}");
+        byte[] snapshot = await _server.Http.Client.GetByteArrayAsync(new Uri("/v1/snapshot", UriKind.Relative));
+        Assert.Equal(200, (await _server.PutAsync("/v1/snapshot", snapshot)).Status);
+        FillUp();
+        await AcceptAsync("/v1/kv/app/held");
+
+        Assert.Equal(200, (await _server.SendAsync(new HttpMethod(method), target.Replace("SESSION", session), [])).Status);
+
+        _server.KvQuota.ConfiguredLimit = -1;
+        await AcceptAsync("/v1/kv/big", Value(Length));
         FillUp();
         await RejectAsync("/v1/kv/app/new");
     }
