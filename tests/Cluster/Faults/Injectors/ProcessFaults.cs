@@ -67,8 +67,6 @@ internal sealed class PauseLeader : Fault
     /// <summary>Longer than the key's TTL with its documented extension of 5 s, and shorter than the grace period of 20 s.</summary>
     private const int SparedSeconds = 10;
 
-    private const int Alive = 1;
-
     public override async Task InjectAsync(Round round, Random random)
     {
         string key = $"kv/{round.Name}/spared";
@@ -96,8 +94,7 @@ internal sealed class PauseLeader : Fault
                 return next is not null && next != round.Leader;
             },
             "another server is elected");
-        return (await round.Api.SendAsync(next!, ApiRequest.Get("agent/members"))).Json.EnumerateArray()
-            .Any(member => member.GetProperty("Name").ValueEquals(round.Leader.Name) && member.GetProperty("Status").GetInt32() == Alive);
+        return await round.ListsAsAliveAsync(next!, round.Leader);
     }
 }
 
