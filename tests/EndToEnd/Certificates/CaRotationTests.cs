@@ -71,6 +71,35 @@ public sealed class CaRotationTests : IDisposable
         await _cluster.WaitForWritesAsync("c1");
     }
 
+    [Fact]
+    public async Task Operators_own_CA_is_rotated_by_replacing_files()
+    {
+        await _cluster.InitAsync("s1", "c1");
+        (string Host, string Role)[] agents = [("s1", "server"), ("c1", "client")];
+        foreach ((string host, _) in agents) File.Delete(_cluster.GetPath($"hosts/{host}/auto-renew.hcl"));
+        _cluster.Deploy("s1", "c1");
+        await _cluster.WaitForWritesAsync("c1");
+        await _cluster.RunAsync(["tls", "ca", "create"]);
+        string newCa = await File.ReadAllTextAsync(_cluster.GetPath("../consul-agent-ca.pem"));
+
+        foreach ((string host, _) in agents) await File.AppendAllTextAsync(_cluster.GetHostPath(host, "tls/ca.pem"), newCa);
+        foreach ((string host, string role) in agents)
+        {
+            await _cluster.RunAsync(["tls", "cert", "create", $"-{role}", $"-additional-ipaddress={_cluster.GetAddress(host)}"]);
+            foreach (string suffix in (string[])[".pem", "-key.pem"])
+                File.Move(_cluster.GetPath($"../dc1-{role}-consul-0{suffix}"), _cluster.GetHostPath(host, $"tls/agent{suffix}"), true);
+        }
+
+        await File.WriteAllTextAsync(_cluster.CaFile, newCa);
+        await _cluster.WaitForWritesAsync("s1", "c1");
+        foreach ((string host, _) in agents) await File.WriteAllTextAsync(_cluster.GetHostPath(host, "tls/ca.pem"), newCa);
+
+        // The server has not restarted, and must verify a new connection.
+        _cluster.Kill("c1");
+        _cluster.Start("c1");
+        await _cluster.WaitForWritesAsync("c1");
+    }
+
     /// <summary>Signs the CA's certificate again with a validity that has ended, in the operator's folder.</summary>
     private void ExpireCa(string[] hosts)
     {
