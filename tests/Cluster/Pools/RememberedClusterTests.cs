@@ -235,6 +235,71 @@ public sealed class RememberedClusterTests
         Assert.True(await blue.IsLockedAsync(key));
     });
 
+    [Fact]
+    public Task Client_stays_during_a_long_outage_of_servers_without_a_cluster_ID() => VirtualCluster.RunAsync(seed: 0, async cluster =>
+    {
+        ClusterAgent server = await cluster.StartAgentAsync("server", null, "-server", "-bootstrap-expect=3");
+        ClusterAgent peer = await cluster.StartAgentAsync("peer", null, $"-retry-join={server.Address}");
+        ClusterAgent client = await cluster.StartAgentAsync("client", null, $"-retry-join={server.Address}");
+        await cluster.UntilMemberAsync(client, peer, GossipStatus.Alive);
+        await server.KillAsync();
+        await cluster.Delay(s_mergeTime);
+        await RestartAsync(cluster, client, server, cluster.Add("host"));
+        Assert.DoesNotContain("leaving the cluster", client.Log, StringComparison.Ordinal);
+        Assert.Equal(["client", "peer"], await peer.ListLiveMembersAsync());
+    });
+
+    [Fact]
+    public Task Client_with_a_longer_list_does_not_wait_for_a_silent_server() => VirtualCluster.RunAsync(seed: 0, async cluster =>
+    {
+        ClusterAgent blue = await cluster.StartClusterAsync("blue"), client = await cluster.StartMemberAsync("client", blue);
+        await cluster.StartMemberAsync("peer", blue);
+        await client.StopForRestartAsync();
+        cluster.Network.Partition(blue);
+        TimeSpan start = cluster.Elapsed;
+        await client.StartWithListAsync(blue, cluster.Add("host"));
+        Assert.InRange(cluster.Elapsed - start, TimeSpan.Zero, TimeSpan.FromSeconds(3));
+        Assert.DoesNotContain("leaving the cluster", client.Log, StringComparison.Ordinal);
+    });
+
+    [Fact]
+    public Task Restarted_clients_find_each_other_while_their_server_is_silent() => VirtualCluster.RunAsync(seed: 0, async cluster =>
+    {
+        ClusterAgent blue = await cluster.StartClusterAsync("blue");
+        ClusterAgent[] clients = [await cluster.StartMemberAsync("app1", blue), await cluster.StartMemberAsync("app2", blue)];
+        string[] keys = [await cluster.LockAsync(clients[0]), await cluster.LockAsync(clients[1])];
+        await blue.StopAsync();
+        cluster.Network.Partition(blue);
+        foreach (ClusterAgent client in clients) await client.StopForRestartAsync();
+        foreach (ClusterAgent client in clients) await client.StartAsync();
+        await cluster.Delay(TimeSpan.FromSeconds(1));
+        Assert.Equal(["app1", "app2"], await clients[0].ListLiveMembersAsync());
+
+        cluster.Network.Heal();
+        await blue.StartAsync();
+        await cluster.Delay(TimeSpan.FromSeconds(10));
+        foreach (string key in keys) Assert.True(await blue.IsLockedAsync(key));
+    });
+
+    [Fact]
+    public Task Server_that_was_rebuilt_alone_rejoins_its_clients() => VirtualCluster.RunAsync(seed: 0, async cluster =>
+    {
+        ClusterAgent blue = await cluster.StartClusterAsync("blue");
+        ClusterAgent other = await cluster.StartAgentAsync("other", null, "-server", $"-retry-join={blue.Address}");
+        await cluster.UntilVotersAsync(blue, 2);
+        await cluster.Delay(TimeSpan.FromSeconds(2));
+        await other.KillAsync();
+        await blue.KillAsync();
+        Directory.Delete(Path.Combine(blue.DataDirectory, "raft"), recursive: true);
+        await blue.StartAsync();
+        string key = await cluster.LockAsync(await cluster.StartMemberAsync("client", blue));
+
+        await blue.KillAsync();
+        await blue.StartAsync();
+        await cluster.Delay(TimeSpan.FromSeconds(10));
+        Assert.True(await blue.IsLockedAsync(key));
+    });
+
     /// <summary>The servers never bootstrap, so like Consul's servers they have no cluster ID.</summary>
     [Theory]
     [InlineData(false)]

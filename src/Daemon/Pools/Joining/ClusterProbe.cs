@@ -41,25 +41,26 @@ internal sealed class ClusterProbe(FormerPool pool, RememberedCluster cluster, T
     }
 
     /// <summary>Queries the last known servers, a few former members, and the servers that those members list.</summary>
+    /// <param name="awaitsServer">False to return the first listing without another cluster's servers, whoever has sent it.</param>
     /// <returns>
     /// The listing of one of the cluster's servers as soon as one responds; otherwise the largest listing without another cluster's
     /// servers; null if there is none.
     /// </returns>
-    public async Task<PoolListing?> FindOwnPoolAsync(IEnumerable<IPEndPoint> lastServers, CancellationToken cancellation)
+    public async Task<PoolListing?> FindOwnPoolAsync(IEnumerable<IPEndPoint> lastServers, bool awaitsServer, CancellationToken cancellation)
     {
         using var stop = new TimeoutSource(s_ownPoolTimeout, time, cancellation);
+        Predicate<PoolListing> isFinal = awaitsServer ? cluster.IsFromOwnServer : MayBeOwnPool;
         IPEndPoint[] sources =
             [.. lastServers.Shuffle().Take(ConcurrentMax).Union(cluster.FormerMembers.Values.Shuffle().Take(SampleSize))];
         PoolListing[][] found = await Task.WhenAll(sources.Select(async source =>
         {
-            PoolListing[] first = await PullAsync([source], cluster.IsFromOwnServer, stop);
+            PoolListing[] first = await PullAsync([source], isFinal, stop);
             IEnumerable<IPEndPoint> listed = first.SelectMany(static listing => listing.Members).Where(cluster.IsOwnServer)
                 .Select(RememberedCluster.GetAddress).Except(sources).Shuffle().Take(SampleSize);
-            return first.Concat(await PullAsync(listed, cluster.IsFromOwnServer, stop)).ToArray();
+            return first.Concat(await PullAsync(listed, isFinal, stop)).ToArray();
         }));
         cancellation.ThrowIfCancellationRequested();
-        return found.SelectMany(static listings => listings)
-            .Where(listing => cluster.Classify(listing.Members) is not (PoolKind.Unidentified or PoolKind.Other))
+        return found.SelectMany(static listings => listings).Where(MayBeOwnPool)
             .OrderByDescending(listing => (cluster.IsFromOwnServer(listing), listing.Members.Count)).FirstOrDefault();
     }
 
@@ -79,6 +80,9 @@ internal sealed class ClusterProbe(FormerPool pool, RememberedCluster cluster, T
             return [];
         }
     }
+
+    private bool MayBeOwnPool(PoolListing listing) =>
+        listing.Error is null && cluster.Classify(listing.Members) is not (PoolKind.Unidentified or PoolKind.Other);
 
     private bool HasOwnServer(PoolListing listing) => listing.Members.Any(cluster.IsOwnServer);
 

@@ -82,12 +82,14 @@ internal sealed class DeferredLeave(AgentConfig config, TimeProvider time, ILogg
             var probe = new ClusterProbe(pool, cluster, time);
             string[] list = mayHaveNewList ? ListProbedEntries() : [];
             (PoolListing? target, IPEndPoint[] listed) = await probe.FollowListAsync(list, new JoinAddresses(() => self.Port), discovery);
+            // If the list is silent but names a known server, the decision needs no response from a server.
+            bool awaitsServer = target is not null || !lastServers.Addresses.Intersect(listed).Any();
             PoolListing? own = target is not null && target.Members.Any(cluster.IsOwnServer)
-                ? target : await probe.FindOwnPoolAsync(lastServers.Addresses, CancellationToken.None);
+                ? target : await probe.FindOwnPoolAsync(lastServers.Addresses, awaitsServer, CancellationToken.None);
             // A list that does not respond is judged by what an earlier run has found there, or by the servers that it names.
             PoolKind kind = target is not null ? cluster.Classify(target.Members)
                 : isRecorded && lines[1] == LeadsElsewhere ? PoolKind.Other
-                : own is not null && ListServers(own, lastServers).Intersect(listed).Any() ? PoolKind.SameHosts : PoolKind.NoServer;
+                : own is not null && MayNameOwnServer(listed, own, lastServers) ? PoolKind.SameHosts : PoolKind.NoServer;
             var situation = new JoinSituation(
                 JoinSource.List, IsStarting: true, HasChangedList: list.Length > 0, own is not null && cluster.IsFromOwnServer(own));
             bool moves = JoinRule.Decide(kind, situation) == JoinDecision.Move;
@@ -127,10 +129,13 @@ internal sealed class DeferredLeave(AgentConfig config, TimeProvider time, ILogg
         return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', settings))));
     }
 
-    /// <summary>A listing omits servers that failed long ago, and Consul's servers are not persisted.</summary>
-    private static IEnumerable<IPEndPoint> ListServers(PoolListing own, LastKnownServers lastServers) =>
-        own.Members.Where(static member => member.IsServer && member.Status != MemberStatus.Left).Select(RememberedCluster.GetAddress)
-            .Concat(lastServers.Addresses);
+    /// <summary>A listing omits servers that failed long ago, and Consul's servers are not persisted, so none may be known.</summary>
+    private static bool MayNameOwnServer(IPEndPoint[] listed, PoolListing own, LastKnownServers lastServers)
+    {
+        IEnumerable<Member> members = own.Members.Where(static member => member.IsServer && member.Status != MemberStatus.Left);
+        IPEndPoint[] servers = [.. members.Select(RememberedCluster.GetAddress), .. lastServers.Addresses];
+        return servers.Length == 0 || servers.Intersect(listed).Any();
+    }
 
     /// <summary>Finds the member that the agent was. A listing omits members that failed long ago, so the default is itself.</summary>
     private static Member FindFormer(IReadOnlyList<Member> members, string id, Member self) => members

@@ -1,5 +1,6 @@
 using System.Net;
 using Consul.Fast.Gossip.Node;
+using Consul.Fast.Net.Tasks;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Pools;
@@ -13,6 +14,9 @@ namespace Consul.Fast.Daemon.Pools;
 internal sealed class JoinGate(
     LocalPool lan, FormerPool former, LastKnownServers lastServers, DeferredLeave restart, TimeProvider time, ILogger logger)
 {
+    /// <summary>Short, so that the clients find each other first: a single server that returns deregisters those it cannot find.</summary>
+    private static readonly TimeSpan s_serverHeadStart = TimeSpan.FromMilliseconds(500);
+
     private readonly Dictionary<string, IPEndPoint> _formerMembers = lan.FormerMembers.ToDictionary(StringComparer.Ordinal);
 
     /// <summary>The pool's events replace the persisted servers.</summary>
@@ -32,7 +36,11 @@ internal sealed class JoinGate(
     /// <inheritdoc cref="DeferredLeave.HasUnconfirmedList"/>
     public bool HasUnconfirmedList => restart.HasUnconfirmedList;
 
-    private RememberedCluster Cluster => new(lastServers.Cluster, _formerMembers, [.. lastServers.OtherServers]);
+    /// <summary>A server that was rebuilt alone meets no other server, whose cluster ID would replace the persisted one.</summary>
+    private string RememberedId =>
+        lastServers.Cluster.Length > 0 && lan.Local.Tag(ServerTags.ClusterTag) is { Length: > 0 } own ? own : lastServers.Cluster;
+
+    private RememberedCluster Cluster => new(RememberedId, _formerMembers, [.. lastServers.OtherServers]);
 
     /// <summary>Handles a LAN member event. Does not block.</summary>
     public void OnMemberEvent(MemberEvent change)
@@ -46,14 +54,20 @@ internal sealed class JoinGate(
         JoinAddress[] members = [.. _formerMembers.Shuffle().Select(static member => new JoinAddress(member.Value, member.Key))];
         // A client starts with its servers, which alone prove a cluster. Servers that did so would find each other, but not their clients.
         JoinAddress[] first = lan.Local.IsServer ? [] : Array.FindAll(members, member => _formerServers.Contains(member.Address));
-        foreach (JoinAddress[] group in members.Except(first).Chunk(1).Prepend(first))
-        {
-            foreach (JoinAddress member in group) logger.Rejoining(member.Node, member.Address);
-            var attempt = new Attempt(JoinSource.Snapshot) { IsFirst = true };
-            if ((await RunAsync(attempt, group, cancellation)).Joined > 0) return;
-        }
+        Task<bool> throughServers = TryRejoinAsync(first, cancellation);
+        if (await Task.WhenAll(throughServers, TryOthersAsync()) is [false, false] && members.Length > 0) logger.RejoinFailed();
 
-        if (members.Length > 0) logger.RejoinFailed();
+        async Task<bool> TryOthersAsync()
+        {
+            await throughServers.WaitAtMostAsync(s_serverHeadStart, time, cancellation);
+            foreach (JoinAddress member in members.Except(first))
+            {
+                if (throughServers.IsCompleted && await throughServers) break;
+                if (await TryRejoinAsync([member], cancellation)) return true;
+            }
+
+            return false;
+        }
     }
 
     /// <summary>Returns a few of the former members that the pool does not know, the servers first.</summary>
@@ -83,6 +97,12 @@ internal sealed class JoinGate(
         else if (report.Joined == 0 && attempt.HasMetOtherCluster) restart.RecordOtherCluster();
         return report;
     };
+
+    private async Task<bool> TryRejoinAsync(JoinAddress[] members, CancellationToken cancellation)
+    {
+        foreach (JoinAddress member in members) logger.Rejoining(member.Node, member.Address);
+        return (await RunAsync(new Attempt(JoinSource.Snapshot) { IsFirst = true }, members, cancellation)).Joined > 0;
+    }
 
     private async Task<JoinReport> RunAsync(Attempt attempt, IReadOnlyList<JoinAddress> addresses, CancellationToken cancellation)
     {
@@ -124,7 +144,8 @@ internal sealed class JoinGate(
     private async Task<bool> OwnServerRespondsAsync(CancellationToken cancellation)
     {
         RememberedCluster cluster = Cluster;
-        return await new ClusterProbe(former, cluster, time).FindOwnPoolAsync(_formerServers, cancellation) is { } listing
+        var probe = new ClusterProbe(former, cluster, time);
+        return await probe.FindOwnPoolAsync(_formerServers, awaitsServer: true, cancellation) is { } listing
             && cluster.IsFromOwnServer(listing);
     }
 
@@ -142,7 +163,7 @@ internal sealed class JoinGate(
         }
         else
         {
-            string id = lastServers.Cluster is { Length: > 0 } cluster ? $" '{cluster}'" : "";
+            string id = RememberedId is { Length: > 0 } cluster ? $" '{cluster}'" : "";
             string fix = attempt.Source == JoinSource.List && HasUnconfirmedList ? "; restart this agent to move it there" : "";
             string reason = $"the address belongs to another cluster: no member is a live server of this agent's cluster{id}{fix}";
             (attempt.Errors[found.Address], attempt.HasMetOtherCluster) = (reason, true);
