@@ -72,6 +72,9 @@ internal sealed record MemoryBudget(long LimitBytes)
     /// <summary>The history that one recursive delete may add, in addition to a full store.</summary>
     public long KvDeletionBytes => Share(4);
 
+    /// <summary>What new locks may add in one Raft term to a store that has outgrown its share.</summary>
+    public long KvLockBytesPerTerm => Share(512);
+
     public long RaftLogCacheBytes => Share(32, max: 32 * MiB);
 
     /// <summary>The entries that one request to a lagging follower reads from disk. The follower is assumed to be as large.</summary>

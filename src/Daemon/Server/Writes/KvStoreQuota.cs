@@ -30,10 +30,10 @@ internal sealed partial class KvStoreQuota(
     private const int LockSpaceDivisor = 8;
 
     /// <summary>
-    /// The space for locks in a store that is already too large. Small, because every election grants it again, also to a program that
-    /// keeps adding locks.
+    /// What writes below a lock's folder may add to a store that was already above the limit. Small, because every election grants it
+    /// again, also to a program that keeps adding keys there.
     /// </summary>
-    private const int LockBytesPerTerm = 128 * 1024;
+    private const int BelowLockBytesPerTerm = 64 * 1024;
 
     private readonly Lock _gate = new();
     private readonly LogThrottle _rejectionLog = LogThrottle.OncePer(TimeSpan.FromMinutes(1), time);
@@ -43,6 +43,9 @@ internal sealed partial class KvStoreQuota(
 
     /// <summary>Where the space for locks starts: the smallest size seen in <see cref="_period"/>, but at least the limit.</summary>
     private long _lockSpaceStart;
+
+    /// <summary>The first size seen in <see cref="_period"/>.</summary>
+    private long _firstSize;
 
     /// <summary>When one of these changes, the store can be far above the limit without any lock having caused that.</summary>
     private (ulong Term, ulong RestoreIndex, long Limit) _period;
@@ -137,7 +140,7 @@ internal sealed partial class KvStoreQuota(
             size = Measure(state);
             (ulong, ulong, long) period = (consensus.Status.Term, state.LastRestoreIndex(watches: null), limit);
             _lockSpaceStart = Math.Max(limit, period == _period ? Math.Min(_lockSpaceStart, size) : size);
-            _period = period;
+            if (period != _period) (_period, _firstSize) = (period, size);
             if (size + reserved + bytes <= GetMaxSize(limit, kind)) return Grant(bytes);
         }
 
@@ -149,13 +152,12 @@ internal sealed partial class KvStoreQuota(
     private long GetMaxSize(long limit, WriteKind kind)
     {
         long lockSpace = limit / LockSpaceDivisor;
-        long perTerm = Math.Min(lockSpace, LockBytesPerTerm);
-        // The full space is granted again only as far as the memory allows.
-        long start = Math.Min(_lockSpaceStart, Math.Max(limit, budget.KvStoreBytes));
+        // Each election grants that space again, so new locks could otherwise exhaust the memory.
+        long ceiling = Math.Max(Math.Max(limit, budget.KvStoreBytes) + lockSpace, _firstSize + budget.KvLockBytesPerTerm);
         return kind switch
         {
-            WriteKind.Lock => Math.Max(start + lockSpace, _lockSpaceStart + perTerm),
-            WriteKind.BelowLock => Math.Max(limit + (lockSpace / 2), _lockSpaceStart + (perTerm / 2)),
+            WriteKind.Lock => Math.Min(_lockSpaceStart + lockSpace, ceiling),
+            WriteKind.BelowLock => Math.Max(limit + (lockSpace / 2), _lockSpaceStart + Math.Min(lockSpace / 2, BelowLockBytesPerTerm)),
             _ => limit,
         };
     }

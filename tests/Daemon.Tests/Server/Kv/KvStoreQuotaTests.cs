@@ -125,7 +125,7 @@ public sealed class KvStoreQuotaTests : IAsyncLifetime
 
     /// <summary>A changed limit has the effect of an election. A memory limit of 8 MB gives the store a share of 3 MB.</summary>
     [Theory]
-    [InlineData(8_000_000, 128 * 1024)]
+    [InlineData(8_000_000, 8_000_000 / 512)]
     [InlineData(80_000_000, 2_000_000 / 8)]
     public async Task Locks_get_their_full_space_again_only_while_the_store_fits_its_memory(long memoryLimit, long space)
     {
@@ -141,6 +141,23 @@ public sealed class KvStoreQuotaTests : IAsyncLifetime
         while (count < 100 && (await _server.PutAsync($"/v1/kv/locks/{count}?acquire={session}", Value(4000))).Status == 200) count++;
 
         Assert.InRange(Size - size, space - 5000, space);
+    }
+
+    [Fact]
+    public async Task Locks_that_were_lost_can_be_acquired_again_in_a_store_that_has_outgrown_its_memory()
+    {
+        await _server.DisposeAsync();
+        _server = await TestServer.StartAsync(memoryLimit: 8_000_000);
+        string session = await _server.CreateSessionAsync();
+        _server.KvQuota.ConfiguredLimit = -1;
+        for (int i = 0; i < 8; i++) await AcceptAsync($"/v1/kv/large/{i}", Value(500_000));
+        for (int i = 0; i < 40; i++) await AcceptAsync($"/v1/kv/locks/{i}?acquire={session}", Value(4000));
+        _server.KvQuota.ConfiguredLimit = 0;
+        await RejectAsync("/v1/kv/new");
+
+        await _server.DeleteAsync("/v1/kv/locks/?recurse");
+
+        for (int i = 0; i < 40; i++) await AcceptAsync($"/v1/kv/locks/{i}?acquire={session}", Value(4000));
     }
 
     [Fact]
