@@ -249,11 +249,15 @@ public sealed class RememberedClusterTests
         Assert.Equal(["client", "peer"], await peer.ListLiveMembersAsync());
     });
 
-    [Fact]
-    public Task Client_with_a_longer_list_does_not_wait_for_a_silent_server() => VirtualCluster.RunAsync(seed: 0, async cluster =>
+    [Theory]
+    [InlineData("-bootstrap")]
+    [InlineData("-bootstrap-expect=3")]
+    public Task Client_with_a_longer_list_does_not_wait_for_a_silent_server(string flag) => VirtualCluster.RunAsync(seed: 0, async cluster =>
     {
-        ClusterAgent blue = await cluster.StartClusterAsync("blue"), client = await cluster.StartMemberAsync("client", blue);
-        await cluster.StartMemberAsync("peer", blue);
+        ClusterAgent blue = await cluster.StartAgentAsync("blue", null, "-server", flag);
+        ClusterAgent client = await cluster.StartAgentAsync("client", null, $"-retry-join={blue.Address}");
+        await cluster.StartAgentAsync("peer", null, $"-retry-join={blue.Address}");
+        await cluster.Delay(TimeSpan.FromSeconds(5));
         await client.StopForRestartAsync();
         cluster.Network.Partition(blue);
         TimeSpan start = cluster.Elapsed;
@@ -279,6 +283,24 @@ public sealed class RememberedClusterTests
         await blue.StartAsync();
         await cluster.Delay(TimeSpan.FromSeconds(10));
         foreach (string key in keys) Assert.True(await blue.IsLockedAsync(key));
+    });
+
+    [Fact]
+    public Task Client_waits_for_its_silent_server_before_it_follows_a_member_to_unknown_servers() => VirtualCluster.RunAsync(seed: 0, async cluster =>
+    {
+        (ClusterAgent blue, ClusterAgent peer, ClusterAgent client) = await StartWithCrashedClientAsync(cluster);
+        ClusterAgent green = await cluster.StartAgentAsync("green", null, "-server", "-bootstrap-expect=3");
+        await peer.LeaveAsync();
+        await peer.StartWithListAsync(green);
+        await cluster.UntilMemberAsync(peer, green, GossipStatus.Alive);
+
+        cluster.Network.Partition(blue);
+        await client.StartAsync();
+        await cluster.Delay(TimeSpan.FromSeconds(2));
+        cluster.Network.Heal();
+        await cluster.Delay(s_mergeTime);
+        Assert.Equal(["blue", "client"], await client.ListLiveMembersAsync());
+        Assert.Equal(["green", "peer"], await green.ListLiveMembersAsync());
     });
 
     [Fact]

@@ -41,23 +41,24 @@ internal sealed class ClusterProbe(FormerPool pool, RememberedCluster cluster, T
     }
 
     /// <summary>Queries the last known servers, a few former members, and the servers that those members list.</summary>
-    /// <param name="awaitsServer">False to return the first listing without another cluster's servers, whoever has sent it.</param>
+    /// <param name="isSufficient">Whether a client's listing ends the search too, so that a silent server causes no delay.</param>
     /// <returns>
     /// The listing of one of the cluster's servers as soon as one responds; otherwise the largest listing without another cluster's
     /// servers; null if there is none.
     /// </returns>
-    public async Task<PoolListing?> FindOwnPoolAsync(IEnumerable<IPEndPoint> lastServers, bool awaitsServer, CancellationToken cancellation)
+    public async Task<PoolListing?> FindOwnPoolAsync(
+        IEnumerable<IPEndPoint> lastServers, Predicate<PoolListing> isSufficient, CancellationToken cancellation)
     {
         using var stop = new TimeoutSource(s_ownPoolTimeout, time, cancellation);
-        Predicate<PoolListing> isFinal = awaitsServer ? cluster.IsFromOwnServer : MayBeOwnPool;
+        bool IsFinal(PoolListing listing) => cluster.IsFromOwnServer(listing) || (MayBeOwnPool(listing) && isSufficient(listing));
         IPEndPoint[] sources =
             [.. lastServers.Shuffle().Take(ConcurrentMax).Union(cluster.FormerMembers.Values.Shuffle().Take(SampleSize))];
         PoolListing[][] found = await Task.WhenAll(sources.Select(async source =>
         {
-            PoolListing[] first = await PullAsync([source], isFinal, stop);
+            PoolListing[] first = await PullAsync([source], IsFinal, stop);
             IEnumerable<IPEndPoint> listed = first.SelectMany(static listing => listing.Members).Where(cluster.IsOwnServer)
                 .Select(RememberedCluster.GetAddress).Except(sources).Shuffle().Take(SampleSize);
-            return first.Concat(await PullAsync(listed, isFinal, stop)).ToArray();
+            return first.Concat(await PullAsync(listed, IsFinal, stop)).ToArray();
         }));
         cancellation.ThrowIfCancellationRequested();
         return found.SelectMany(static listings => listings).Where(MayBeOwnPool)

@@ -82,14 +82,13 @@ internal sealed class DeferredLeave(AgentConfig config, TimeProvider time, ILogg
             var probe = new ClusterProbe(pool, cluster, time);
             string[] list = mayHaveNewList ? ListProbedEntries() : [];
             (PoolListing? target, IPEndPoint[] listed) = await probe.FollowListAsync(list, new JoinAddresses(() => self.Port), discovery);
-            // If the list is silent but names a known server, the decision needs no response from a server.
-            bool awaitsServer = target is not null || !lastServers.Addresses.Intersect(listed).Any();
-            PoolListing? own = target is not null && target.Members.Any(cluster.IsOwnServer)
-                ? target : await probe.FindOwnPoolAsync(lastServers.Addresses, awaitsServer, CancellationToken.None);
             // A list that does not respond is judged by what an earlier run has found there, or by the servers that it names.
-            PoolKind kind = target is not null ? cluster.Classify(target.Members)
-                : isRecorded && lines[1] == LeadsElsewhere ? PoolKind.Other
-                : own is not null && MayNameOwnServer(listed, own, lastServers) ? PoolKind.SameHosts : PoolKind.NoServer;
+            PoolKind? found = target is not null ? cluster.Classify(target.Members)
+                : isRecorded && lines[1] == LeadsElsewhere ? PoolKind.Other : null;
+            bool KeepsServer(PoolListing listing) => found is null && MayNameOwnServer(listed, listing, lastServers);
+            PoolListing? own = target is not null && target.Members.Any(cluster.IsOwnServer)
+                ? target : await probe.FindOwnPoolAsync(lastServers.Addresses, KeepsServer, CancellationToken.None);
+            PoolKind kind = found ?? (own is not null && KeepsServer(own) ? PoolKind.SameHosts : PoolKind.NoServer);
             var situation = new JoinSituation(
                 JoinSource.List, IsStarting: true, HasChangedList: list.Length > 0, own is not null && cluster.IsFromOwnServer(own));
             bool moves = JoinRule.Decide(kind, situation) == JoinDecision.Move;

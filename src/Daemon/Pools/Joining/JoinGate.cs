@@ -54,7 +54,7 @@ internal sealed class JoinGate(
         JoinAddress[] members = [.. _formerMembers.Shuffle().Select(static member => new JoinAddress(member.Value, member.Key))];
         // A client starts with its servers, which alone prove a cluster. Servers that did so would find each other, but not their clients.
         JoinAddress[] first = lan.Local.IsServer ? [] : Array.FindAll(members, member => _formerServers.Contains(member.Address));
-        Task<bool> throughServers = TryRejoinAsync(first, cancellation);
+        Task<bool> throughServers = TryRejoinAsync(first, throughServers: null, cancellation);
         if (await Task.WhenAll(throughServers, TryOthersAsync()) is [false, false] && members.Length > 0) logger.RejoinFailed();
 
         async Task<bool> TryOthersAsync()
@@ -63,7 +63,7 @@ internal sealed class JoinGate(
             foreach (JoinAddress member in members.Except(first))
             {
                 if (throughServers.IsCompleted && await throughServers) break;
-                if (await TryRejoinAsync([member], cancellation)) return true;
+                if (await TryRejoinAsync([member], throughServers, cancellation)) return true;
             }
 
             return false;
@@ -98,11 +98,16 @@ internal sealed class JoinGate(
         return report;
     };
 
-    private async Task<bool> TryRejoinAsync(JoinAddress[] members, CancellationToken cancellation)
+    private async Task<bool> TryRejoinAsync(JoinAddress[] members, Task<bool>? throughServers, CancellationToken cancellation)
     {
         foreach (JoinAddress member in members) logger.Rejoining(member.Node, member.Address);
-        return (await RunAsync(new Attempt(JoinSource.Snapshot) { IsFirst = true }, members, cancellation)).Joined > 0;
+        var attempt = new Attempt(JoinSource.Snapshot) { IsFirst = true, ThroughServers = throughServers };
+        return (await RunAsync(attempt, members, cancellation)).Joined > 0;
     }
+
+    /// <summary>A pool with unknown servers may be another cluster, so it is joined only if the agent's own servers fail.</summary>
+    private async Task<bool> IsSupersededAsync(Attempt attempt, Inspection found) => attempt.ThroughServers is { } throughServers
+        && (throughServers.IsCompleted || Cluster.Classify(found.Pool.Members) == PoolKind.Unidentified) && await throughServers;
 
     private async Task<JoinReport> RunAsync(Attempt attempt, IReadOnlyList<JoinAddress> addresses, CancellationToken cancellation)
     {
@@ -120,6 +125,7 @@ internal sealed class JoinGate(
                     Inspection found = await pull;
                     cancellation.ThrowIfCancellationRequested();
                     if (found.Pool.Error is { } error) attempt.Errors[found.Address] = error;
+                    else if (await IsSupersededAsync(attempt, found)) break;
                     else if (Decide(attempt, found, ownServerResponds: false) == JoinDecision.Move) moves.Add(found);
                     else await ApplyAsync(attempt, found, ownServerResponds: true, cancellation);
                     if (attempt is { Source: JoinSource.Snapshot, Joined: > 0 }) return attempt.ToReport(addresses);
@@ -145,7 +151,7 @@ internal sealed class JoinGate(
     {
         RememberedCluster cluster = Cluster;
         var probe = new ClusterProbe(former, cluster, time);
-        return await probe.FindOwnPoolAsync(_formerServers, awaitsServer: true, cancellation) is { } listing
+        return await probe.FindOwnPoolAsync(_formerServers, isSufficient: static _ => false, cancellation) is { } listing
             && cluster.IsFromOwnServer(listing);
     }
 
@@ -189,6 +195,9 @@ internal sealed class JoinGate(
 
         /// <summary>Whether this is the pass over the Serf snapshot at the start.</summary>
         public bool IsFirst { get; init; }
+
+        /// <summary>The concurrent rejoin through the agent's servers, if this pass tries another member.</summary>
+        public Task<bool>? ThroughServers { get; init; }
 
         public int Joined { get; set; }
 
