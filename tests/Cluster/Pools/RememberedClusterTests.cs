@@ -267,6 +267,22 @@ public sealed class RememberedClusterTests
     });
 
     [Fact]
+    public Task Former_member_that_runs_alone_does_not_end_the_search_for_a_server() => VirtualCluster.RunAsync(seed: 0, async cluster =>
+    {
+        ClusterAgent server = await cluster.StartAgentAsync("server", null, "-server", "-bootstrap-expect=3"), down = cluster.Add("down");
+        foreach (string name in (string[])["peer", "alone", "client"]) await cluster.StartAgentAsync(name, null, $"-retry-join={server.Address}");
+        (ClusterAgent alone, ClusterAgent client) = (cluster.Agents[^2], cluster.Agents[^1]);
+        await cluster.Delay(TimeSpan.FromSeconds(3));
+        await client.StopForRestartAsync();
+        await alone.LeaveAsync();
+        await alone.StartWithListAsync(down);
+
+        cluster.Network.LimitUplink(server, bytesPerSecond: 5000);
+        await client.StartWithListAsync(down);
+        Assert.DoesNotContain("leaving the cluster", client.Log, StringComparison.Ordinal);
+    });
+
+    [Fact]
     public Task Restarted_clients_find_each_other_while_their_server_is_silent() => VirtualCluster.RunAsync(seed: 0, async cluster =>
     {
         ClusterAgent blue = await cluster.StartClusterAsync("blue");
@@ -285,8 +301,10 @@ public sealed class RememberedClusterTests
         foreach (string key in keys) Assert.True(await blue.IsLockedAsync(key));
     });
 
-    [Fact]
-    public Task Client_waits_for_its_silent_server_before_it_follows_a_member_to_unknown_servers() => VirtualCluster.RunAsync(seed: 0, async cluster =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Client_prefers_its_silent_or_moved_server_to_a_members_unknown_servers(bool moves) => VirtualCluster.RunAsync(seed: 0, async cluster =>
     {
         (ClusterAgent blue, ClusterAgent peer, ClusterAgent client) = await StartWithCrashedClientAsync(cluster);
         ClusterAgent green = await cluster.StartAgentAsync("green", null, "-server", "-bootstrap-expect=3");
@@ -294,10 +312,13 @@ public sealed class RememberedClusterTests
         await peer.StartWithListAsync(green);
         await cluster.UntilMemberAsync(peer, green, GossipStatus.Alive);
 
+        ClusterAgent moved = cluster.Add("blue", [.. blue.Flags]);
         cluster.Network.Partition(blue);
-        await client.StartAsync();
+        if (moves) await blue.KillAsync();
+        await client.StartWithListAsync(moves ? [moved] : []);
         await cluster.Delay(TimeSpan.FromSeconds(2));
-        cluster.Network.Heal();
+        if (moves) await moved.StartAsync();
+        else cluster.Network.Heal();
         await cluster.Delay(s_mergeTime);
         Assert.Equal(["blue", "client"], await client.ListLiveMembersAsync());
         Assert.Equal(["green", "peer"], await green.ListLiveMembersAsync());

@@ -62,7 +62,8 @@ internal sealed class ClusterProbe(FormerPool pool, RememberedCluster cluster, T
         }));
         cancellation.ThrowIfCancellationRequested();
         return found.SelectMany(static listings => listings).Where(MayBeOwnPool)
-            .OrderByDescending(listing => (cluster.IsFromOwnServer(listing), listing.Members.Count)).FirstOrDefault();
+            .OrderByDescending(listing => (cluster.IsFromOwnServer(listing), isSufficient(listing), listing.Members.Count))
+            .FirstOrDefault();
     }
 
     /// <summary>Logs no lookup errors, because the join that follows reports them.</summary>

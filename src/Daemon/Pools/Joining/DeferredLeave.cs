@@ -85,10 +85,11 @@ internal sealed class DeferredLeave(AgentConfig config, TimeProvider time, ILogg
             // A list that does not respond is judged by what an earlier run has found there, or by the servers that it names.
             PoolKind? found = target is not null ? cluster.Classify(target.Members)
                 : isRecorded && lines[1] == LeadsElsewhere ? PoolKind.Other : null;
-            bool KeepsServer(PoolListing listing) => found is null && MayNameOwnServer(listed, listing, lastServers);
+            bool HasListedServer(PoolListing listing) => found is null && ListServers(listing).Intersect(listed).Any();
             PoolListing? own = target is not null && target.Members.Any(cluster.IsOwnServer)
-                ? target : await probe.FindOwnPoolAsync(lastServers.Addresses, KeepsServer, CancellationToken.None);
-            PoolKind kind = found ?? (own is not null && KeepsServer(own) ? PoolKind.SameHosts : PoolKind.NoServer);
+                ? target : await probe.FindOwnPoolAsync(lastServers.Addresses, HasListedServer, CancellationToken.None);
+            PoolKind kind = found
+                ?? (own is not null && MayNameOwnServer(listed, own, lastServers) ? PoolKind.SameHosts : PoolKind.NoServer);
             var situation = new JoinSituation(
                 JoinSource.List, IsStarting: true, HasChangedList: list.Length > 0, own is not null && cluster.IsFromOwnServer(own));
             bool moves = JoinRule.Decide(kind, situation) == JoinDecision.Move;
@@ -131,10 +132,12 @@ internal sealed class DeferredLeave(AgentConfig config, TimeProvider time, ILogg
     /// <summary>A listing omits servers that failed long ago, and Consul's servers are not persisted, so none may be known.</summary>
     private static bool MayNameOwnServer(IPEndPoint[] listed, PoolListing own, LastKnownServers lastServers)
     {
-        IEnumerable<Member> members = own.Members.Where(static member => member.IsServer && member.Status != MemberStatus.Left);
-        IPEndPoint[] servers = [.. members.Select(RememberedCluster.GetAddress), .. lastServers.Addresses];
+        IPEndPoint[] servers = [.. ListServers(own), .. lastServers.Addresses];
         return servers.Length == 0 || servers.Intersect(listed).Any();
     }
+
+    private static IEnumerable<IPEndPoint> ListServers(PoolListing listing) =>
+        listing.Members.Where(static member => member.IsServer && member.Status != MemberStatus.Left).Select(RememberedCluster.GetAddress);
 
     /// <summary>Finds the member that the agent was. A listing omits members that failed long ago, so the default is itself.</summary>
     private static Member FindFormer(IReadOnlyList<Member> members, string id, Member self) => members

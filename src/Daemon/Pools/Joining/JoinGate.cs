@@ -105,9 +105,13 @@ internal sealed class JoinGate(
         return (await RunAsync(attempt, members, cancellation)).Joined > 0;
     }
 
-    /// <summary>A pool with unknown servers may be another cluster, so it is joined only if the agent's own servers fail.</summary>
-    private async Task<bool> IsSupersededAsync(Attempt attempt, Inspection found) => attempt.ThroughServers is { } throughServers
-        && (throughServers.IsCompleted || Cluster.Classify(found.Pool.Members) == PoolKind.Unidentified) && await throughServers;
+    /// <summary>A pool with unknown servers may be another cluster, so it is joined only if the agent finds no other server.</summary>
+    private async Task<bool> IsSupersededAsync(Attempt attempt, Inspection found)
+    {
+        if (attempt.ThroughServers is not { } throughServers) return false;
+        if (Cluster.Classify(found.Pool.Members) != PoolKind.Unidentified) return throughServers.IsCompleted && await throughServers;
+        return await throughServers || lastServers.OtherServers.Any(RememberedCluster.IsLiveServer);
+    }
 
     private async Task<JoinReport> RunAsync(Attempt attempt, IReadOnlyList<JoinAddress> addresses, CancellationToken cancellation)
     {
