@@ -306,16 +306,18 @@ public sealed class RememberedClusterTests
     [InlineData(true)]
     public Task Client_prefers_its_silent_or_moved_server_to_a_members_unknown_servers(bool moves) => VirtualCluster.RunAsync(seed: 0, async cluster =>
     {
-        (ClusterAgent blue, ClusterAgent peer, ClusterAgent client) = await StartWithCrashedClientAsync(cluster);
+        ClusterAgent blue = await cluster.StartClusterAsync("blue"), peer = await cluster.StartMemberAsync("peer", blue);
+        ClusterAgent client = await cluster.StartMemberAsync("client", blue), moved = cluster.Add("blue", [.. blue.Flags]);
+        await RestartAsync(cluster, client, blue, moved);
+        await client.KillAsync();
         ClusterAgent green = await cluster.StartAgentAsync("green", null, "-server", "-bootstrap-expect=3");
         await peer.LeaveAsync();
         await peer.StartWithListAsync(green);
         await cluster.UntilMemberAsync(peer, green, GossipStatus.Alive);
 
-        ClusterAgent moved = cluster.Add("blue", [.. blue.Flags]);
         cluster.Network.Partition(blue);
         if (moves) await blue.KillAsync();
-        await client.StartWithListAsync(moves ? [moved] : []);
+        await client.StartAsync();
         await cluster.Delay(TimeSpan.FromSeconds(2));
         if (moves) await moved.StartAsync();
         else cluster.Network.Heal();
