@@ -26,6 +26,11 @@ internal static class ClientRoutes
         },
         $"{client.Name} uses {voter.Name}");
 
+    public static async Task<bool> ListsAsAliveAsync(this Round round, ClusterAgent agent, params ClusterAgent[] members) =>
+        await round.Api.SendAsync(agent, ApiRequest.Get("agent/members")) is { IsOk: true } response
+        && members.All(member => response.Json.EnumerateArray().Any(each =>
+            each.GetProperty("Name").ValueEquals(member.Name) && each.GetProperty("Status").GetInt32() == (int)GossipStatus.Alive));
+
     /// <summary>Sends a request that must succeed in time.</summary>
     public static async Task<ApiResponse> ExpectWithinAsync(this Round round, ClusterAgent agent, ApiRequest request, double seconds)
     {

@@ -11,8 +11,6 @@ internal sealed class Round : IDisposable
     /// <summary>The virtual time after which a condition that must eventually hold counts as violated.</summary>
     private const int DeadlineSeconds = 180;
 
-    private const int Alive = 1;
-
     private readonly Fault[] _faults;
     private readonly Random _seeds;
     private readonly CancellationTokenSource _ended = new();
@@ -116,11 +114,6 @@ internal sealed class Round : IDisposable
         return response!;
     }
 
-    public async Task<bool> ListsAsAliveAsync(ClusterAgent agent, params ClusterAgent[] members) =>
-        await Api.SendAsync(agent, ApiRequest.Get("agent/members")) is { IsOk: true } response
-        && members.All(member => response.Json.EnumerateArray()
-            .Any(each => each.GetProperty("Name").ValueEquals(member.Name) && each.GetProperty("Status").GetInt32() == Alive));
-
     public void Dispose() => _ended.Dispose();
 
     private async Task RunStepsAsync(Workload[] workloads)
@@ -168,7 +161,7 @@ internal sealed class Round : IDisposable
 
         // After an outage, gossip may not yet have restored the servers that a client agent needs for its next failover.
         foreach (ClusterAgent client in Deployment.Clients)
-            await UntilAsync(() => ListsAsAliveAsync(client, Deployment.Voters), $"{client.Name} lists all voters as alive");
+            await UntilAsync(() => this.ListsAsAliveAsync(client, Deployment.Voters), $"{client.Name} lists all voters as alive");
 
         History.AddStep($"healthy, and {Leader.Name} is the leader");
     }
