@@ -32,7 +32,10 @@ public sealed record RaftOptions
     /// <summary>Maximum payload bytes in flight. A larger proposal is admitted if it is the only one.</summary>
     public long MaxPendingBytes { get; init; } = 64 << 20;
 
-    /// <summary>Maximum bytes of applied entries that stay in memory for lagging peers, which otherwise get them from disk.</summary>
+    /// <summary>
+    /// Maximum bytes of applied entries that stay in memory for lagging peers, which otherwise get them from disk. The same limit applies
+    /// to the entries that wait to be applied.
+    /// </summary>
     public long MaxCachedBytes { get; init; } = Core.RaftCoreSettings.DefaultCachedBytes;
 
     /// <summary>How long a proposal waits for capacity before it fails with <see cref="RaftErrors.EnqueueTimeout"/>.</summary>

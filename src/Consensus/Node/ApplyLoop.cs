@@ -37,12 +37,19 @@ internal sealed class ApplyLoop(
     private List<CommittedEntry> _applying = [];
     private ConfigurationPoint _configuration = ConfigurationPoint.None;
     private Action? _run;
+    private long _incomingBytes;
     private ulong _readFirst;
     private int _readCount;
     private ulong _machineIndex;
     private ulong _machineTerm;
     private bool _wakeQueued;
     private bool _faulted;
+
+    /// <summary>
+    /// Maximum bytes of queued entries that stay in memory; later ones are read from the log again. A follower acknowledges entries before
+    /// it applies them, so while it replays its own log, nothing else limits what the leader adds to the queue.
+    /// </summary>
+    public long MaxQueuedBytes { get; init; } = RaftCoreSettings.DefaultCachedBytes;
 
     /// <summary>Sets the state machine's log position after startup or a restore.</summary>
     public void SetPosition(ulong index, ulong term, ConfigurationPoint configuration)
@@ -59,7 +66,13 @@ internal sealed class ApplyLoop(
         bool wake;
         lock (_lock)
         {
-            _incoming.AddRange(entries);
+            foreach (CommittedEntry committed in entries)
+            {
+                // The limit on pending proposals covers the entries that have a waiter.
+                if (committed.Waiter is null) _incomingBytes += committed.Entry?.Data.Length ?? 0;
+                _incoming.Add(committed.Waiter is null && _incomingBytes > MaxQueuedBytes ? committed with { Entry = null } : committed);
+            }
+
             wake = !_wakeQueued;
             _wakeQueued = true;
         }
@@ -148,7 +161,7 @@ internal sealed class ApplyLoop(
         lock (_lock)
         {
             (_incoming, _applying) = (_applying, _incoming);
-            _wakeQueued = false;
+            (_incomingBytes, _wakeQueued) = (0, false);
         }
 
         if (_faulted) FailRest();

@@ -94,7 +94,7 @@ public sealed class RaftNode : IConsensus, IAsyncDisposable
         _pool = new ProposalPool(new CapacityGate(options.MaxPendingProposals, options.MaxPendingBytes, options.EnqueueTimeout, time));
         _notifier = new LeadershipNotifier(logger, isLeader => LeadershipChanged?.Invoke(isLeader));
         _metrics = new RaftMetrics(options.Metrics);
-        _apply = new ApplyLoop(machine, log, _statusPublisher, _metrics, logger, OnFailed);
+        _apply = new ApplyLoop(machine, log, _statusPublisher, _metrics, logger, OnFailed) { MaxQueuedBytes = options.MaxCachedBytes };
     }
 
     /// <inheritdoc/>
