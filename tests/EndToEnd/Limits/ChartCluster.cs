@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.RegularExpressions;
 using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
@@ -51,8 +52,14 @@ internal sealed class ChartCluster : IDisposable
         await ClosedCluster.WritesAsync(Client.Api, Client.Output);
         ulong goal = await GetAppliedAsync(await FindLeaderAsync());
         await server.RestartAsync();
-        await Until.True(
-            async () => await GetAppliedAsync(server) >= goal, () => $"{server.Name} catches up:\n{server.Output.Text}", 4 * Until.Deadline);
+        try
+        {
+            await Until.True(async () => await GetAppliedAsync(server) >= goal, () => "the leader's index", 4 * Until.Deadline);
+        }
+        catch (Exception ex) when (ex is TimeoutException or HttpRequestException)
+        {
+            throw new InvalidOperationException($"{server.Name} has not caught up:\n{server.Output.Text}", ex);
+        }
     }
 
     /// <summary>An agent can survive a failed allocation, but it then has failed a request, a snapshot or a transfer.</summary>
@@ -60,7 +67,8 @@ internal sealed class ChartCluster : IDisposable
     {
         foreach (Agent agent in _all)
         {
-            Assert.DoesNotMatch("Insufficient memory|OutOfMemory|out of memory|[Nn]ot enough memory", agent.Output.Text);
+            string log = agent.Output.Text;
+            Assert.False(Regex.IsMatch(log, "Insufficient memory|OutOfMemory|out of memory|[Nn]ot enough memory"), log);
             (await agent.Api.Get("/v1/status/leader")).Expect(200);
         }
     }

@@ -67,7 +67,7 @@ public sealed class ChartLimitTests : IDisposable
             (await (await _cluster.FindLeaderAsync()).Api.Get($"/v1/snapshot?{Token}")).Expect(200);
         });
 
-        Assert.Contains("Installed remote snapshot", follower.Output.Text, StringComparison.OrdinalIgnoreCase);
+        await Until.True(() => follower.Output.Text.Contains("installed remote snapshot", StringComparison.Ordinal), () => follower.Output.Text);
         await _cluster.AssertNoAgentRanOutOfMemoryAsync();
     }
 
