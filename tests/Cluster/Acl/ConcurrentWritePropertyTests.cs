@@ -36,8 +36,15 @@ public sealed class ConcurrentWritePropertyTests
     [Fact]
     public async Task The_same_holds_for_writes_that_share_a_commit()
     {
-        await RunAsync(Seed, rounds: 16, isHot: true);
-        Assert.Superset(new HashSet<string> { "check", "config", "node", "service" }, _sharedTables);
+        // Which writes share a commit depends on the thread schedule, so one run may miss a table.
+        HashSet<string> tables = ["check", "config", "node", "service"];
+        for (int run = 0; run < 5 && !_sharedTables.IsSupersetOf(tables); run++)
+        {
+            _sent.Clear();
+            await RunAsync(Seed + run, rounds: 16, isHot: true);
+        }
+
+        Assert.Superset(tables, _sharedTables);
     }
 
     [Theory]
