@@ -52,6 +52,22 @@ public sealed class ChartLimitTests : IDisposable
         }
     }
 
+    /// <summary>Each restart replays small writes while large ones arrive, so the garbage of either must make room for the other.</summary>
+    [Fact]
+    public async Task Follower_with_a_full_store_catches_up_on_large_values()
+    {
+        var random = new Random(4);
+        await _cluster.StartAsync();
+        await WriteFilesAsync(random, Files + (Files / 2));
+        await RunTransactionsAsync(random);
+        Agent follower = await _cluster.FindFollowerAsync();
+        for (int restart = 0; restart < 6; restart++)
+        {
+            await RestartAsync(follower, meanwhile: () => RewriteLargeValueAsync(random));
+            await _cluster.AssertNoAgentRanOutOfMemoryAsync();
+        }
+    }
+
     [Fact]
     public async Task Follower_installs_a_snapshot_that_shares_nothing_with_its_full_store()
     {
