@@ -33,7 +33,9 @@ internal sealed class EntryReader(SegmentFiles files, LogGeometry geometry)
 
     /// <summary>Reads a run of entries counted by <see cref="CountTogether"/>.</summary>
     /// <param name="headsOnly">Omits command payloads.</param>
-    public void ReadTogether(ulong first, ReadOnlySpan<EntryLocation> locations, Span<LogEntry> entries, bool headsOnly)
+    /// <param name="bytesMax">Stops after this many bytes of payloads, which can be a hundred times as large as their records.</param>
+    /// <returns>The number of entries read.</returns>
+    public int ReadTogether(ulong first, ReadOnlySpan<EntryLocation> locations, Span<LogEntry> entries, bool headsOnly, long bytesMax)
     {
         long start = locations[0].Address;
         int length = (int)(locations[^1].Address + locations[^1].Length - start);
@@ -41,12 +43,16 @@ internal sealed class EntryReader(SegmentFiles files, LogGeometry geometry)
         try
         {
             files.Read(start, block.AsSpan(0, length));
-            for (int i = 0; i < locations.Length; i++)
+            int count = 0;
+            for (long bytes = 0; count < locations.Length && bytes < bytesMax; count++)
             {
-                EntryLocation location = locations[i];
+                EntryLocation location = locations[count];
                 ReadOnlySpan<byte> record = block.AsSpan((int)(location.Address - start), location.Length);
-                entries[i] = Decode(first + (ulong)i, location, record, headsOnly);
+                entries[count] = Decode(first + (ulong)count, location, record, headsOnly);
+                bytes += entries[count].Data.Length;
             }
+
+            return count;
         }
         finally
         {

@@ -250,7 +250,7 @@ public sealed class FasterRaftLog : ILogStore
         for (long bytes = 0; count < entries.Length && bytes < ReadMax;)
         {
             ulong index = first + (ulong)count;
-            int read = ReadTogether(index, entries[count..], headsOnly);
+            int read = ReadTogether(index, entries[count..], headsOnly, ReadMax - bytes);
             if (read == 0)
             {
                 if (!TryRead(index, headsOnly, out entries[count])) break;
@@ -263,7 +263,7 @@ public sealed class FasterRaftLog : ILogStore
     }
 
     /// <summary>Reads adjacent entries with a single read. Returns 0 if the entries must be read individually.</summary>
-    private int ReadTogether(ulong first, Span<LogEntry> entries, bool headsOnly)
+    private int ReadTogether(ulong first, Span<LogEntry> entries, bool headsOnly, long bytesMax)
     {
         Span<EntryLocation> locations = stackalloc EntryLocation[Math.Min(entries.Length, EntryReader.MaxRun)];
         int count = 0;
@@ -280,8 +280,7 @@ public sealed class FasterRaftLog : ILogStore
         if (count < 2) return 0;
         try
         {
-            _reader.ReadTogether(first, locations[..count], entries, headsOnly);
-            return count;
+            return _reader.ReadTogether(first, locations[..count], entries, headsOnly, bytesMax);
         }
         catch (Exception ex) when (ex is ObjectDisposedException or FileNotFoundException)
         {

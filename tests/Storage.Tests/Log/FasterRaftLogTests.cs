@@ -171,6 +171,17 @@ public sealed class FasterRaftLogTests : IDisposable
     }
 
     [Fact]
+    public void Compressed_entries_count_with_their_full_size_in_a_batch()
+    {
+        using FasterRaftLog log = FasterRaftLog.Open(_directory.Path);
+        log.AppendAndSync([.. Enumerable.Range(1, 12).Select(static i => new LogEntry((ulong)i, 1, EntryType.Command, new byte[512 << 10]))]);
+        var read = new LogEntry[12];
+        Assert.Equal(8, log.Read(1, read));
+        Assert.Equal(4, log.Read(9, read.AsSpan(8)));
+        Assert.Equal(Enumerable.Range(1, 12), read.Select(static entry => (int)entry.Index));
+    }
+
+    [Fact]
     public void Durable_entry_is_not_retained_in_memory()
     {
         using FasterRaftLog log = Open(_directory.Path);
