@@ -250,16 +250,19 @@ public sealed class RememberedClusterTests
     });
 
     [Theory]
-    [InlineData("-bootstrap")]
-    [InlineData("-bootstrap-expect=3")]
-    public Task Client_with_a_longer_list_does_not_wait_for_a_silent_server(string flag) => VirtualCluster.RunAsync(seed: 0, async cluster =>
+    [InlineData("-bootstrap", 0)]
+    [InlineData("-bootstrap", 90)]
+    [InlineData("-bootstrap-expect=3", 0)]
+    [InlineData("-bootstrap-expect=3", 90)]
+    public Task Client_with_a_longer_list_does_not_wait_for_a_silent_server(string flag, int silentSeconds) => VirtualCluster.RunAsync(seed: 0, async cluster =>
     {
         ClusterAgent blue = await cluster.StartAgentAsync("blue", null, "-server", flag);
         ClusterAgent client = await cluster.StartAgentAsync("client", null, $"-retry-join={blue.Address}");
         await cluster.StartAgentAsync("peer", null, $"-retry-join={blue.Address}");
         await cluster.Delay(TimeSpan.FromSeconds(5));
-        await client.StopForRestartAsync();
         cluster.Network.Partition(blue);
+        await cluster.Delay(TimeSpan.FromSeconds(silentSeconds));
+        await client.StopForRestartAsync();
         TimeSpan start = cluster.Elapsed;
         await client.StartWithListAsync(blue, cluster.Add("host"));
         Assert.InRange(cluster.Elapsed - start, TimeSpan.Zero, TimeSpan.FromSeconds(3));

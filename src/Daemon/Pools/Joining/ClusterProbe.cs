@@ -43,8 +43,8 @@ internal sealed class ClusterProbe(FormerPool pool, RememberedCluster cluster, T
     /// <summary>Queries the last known servers, a few former members, and the servers that those members list.</summary>
     /// <param name="isSufficient">Whether a client's listing ends the search too, so that a silent server causes no delay.</param>
     /// <returns>
-    /// The listing of one of the cluster's servers as soon as one responds; otherwise the largest listing without another cluster's
-    /// servers; null if there is none.
+    /// The listing of one of the cluster's servers, or a sufficient one, as soon as it arrives; otherwise the largest listing without
+    /// another cluster's servers; null if there is none.
     /// </returns>
     public async Task<PoolListing?> FindOwnPoolAsync(
         IEnumerable<IPEndPoint> lastServers, Predicate<PoolListing> isSufficient, CancellationToken cancellation)

@@ -85,9 +85,11 @@ internal sealed class DeferredLeave(AgentConfig config, TimeProvider time, ILogg
             // A list that does not respond is judged by what an earlier run has found there, or by the servers that it names.
             PoolKind? found = target is not null ? cluster.Classify(target.Members)
                 : isRecorded && lines[1] == LeadsElsewhere ? PoolKind.Other : null;
-            bool HasListedServer(PoolListing listing) => found is null && ListServers(listing).Intersect(listed).Any();
+            // Only a pool that still lists this agent can declare it failed meanwhile. A former member may run alone by now.
+            bool KeepsAgent(PoolListing listing) =>
+                found is null && MayNameOwnServer(listed, listing, lastServers) && listing.Members.Any(member => member.Name == self.Name);
             PoolListing? own = target is not null && target.Members.Any(cluster.IsOwnServer)
-                ? target : await probe.FindOwnPoolAsync(lastServers.Addresses, HasListedServer, CancellationToken.None);
+                ? target : await probe.FindOwnPoolAsync(lastServers.Addresses, KeepsAgent, CancellationToken.None);
             PoolKind kind = found
                 ?? (own is not null && MayNameOwnServer(listed, own, lastServers) ? PoolKind.SameHosts : PoolKind.NoServer);
             var situation = new JoinSituation(
@@ -132,12 +134,10 @@ internal sealed class DeferredLeave(AgentConfig config, TimeProvider time, ILogg
     /// <summary>A listing omits servers that failed long ago, and Consul's servers are not persisted, so none may be known.</summary>
     private static bool MayNameOwnServer(IPEndPoint[] listed, PoolListing own, LastKnownServers lastServers)
     {
-        IPEndPoint[] servers = [.. ListServers(own), .. lastServers.Addresses];
+        IEnumerable<Member> members = own.Members.Where(static member => member.IsServer && member.Status != MemberStatus.Left);
+        IPEndPoint[] servers = [.. members.Select(RememberedCluster.GetAddress), .. lastServers.Addresses];
         return servers.Length == 0 || servers.Intersect(listed).Any();
     }
-
-    private static IEnumerable<IPEndPoint> ListServers(PoolListing listing) =>
-        listing.Members.Where(static member => member.IsServer && member.Status != MemberStatus.Left).Select(RememberedCluster.GetAddress);
 
     /// <summary>Finds the member that the agent was. A listing omits members that failed long ago, so the default is itself.</summary>
     private static Member FindFormer(IReadOnlyList<Member> members, string id, Member self) => members
