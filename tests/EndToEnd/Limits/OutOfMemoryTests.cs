@@ -21,8 +21,8 @@ public sealed class OutOfMemoryTests
         Dictionary<string, string> environment = HeapLimit.Variables(HeapMiB);
         using Agent server = await Agent.StartRegisteredAsync(new AgentOptions { Environment = environment });
         string session = $$"""{"Name":"{{new string('n', 30_000)}}"}""";
-        string? last = null;
-        for (int i = 0; i < Sessions; i++) last = (await server.Api.Put("/v1/session/create", session)).Expect(200).Json.GetProperty("ID").GetString();
+        List<string?> ids = [];
+        while (ids.Count < Sessions) ids.Add((await server.Api.Put("/v1/session/create", session)).Expect(200).Json.GetProperty("ID").GetString());
 
         // Only a full GC measures the live heap. The agent starts one within a minute and a quarter, and usually within 30 s.
         await Until.True(
@@ -37,7 +37,7 @@ public sealed class OutOfMemoryTests
 
         SetLimit(2 * HeapMiB);
         await server.RestartAsync();
-        Assert.Equal(1, (await server.Api.Get($"/v1/session/info/{last}")).Expect(200).Json.GetArrayLength());
+        foreach (string? id in ids) Assert.Equal(1, (await server.Api.Get($"/v1/session/info/{id}")).Expect(200).Json.GetArrayLength());
 
         void SetLimit(int mebibytes)
         {
