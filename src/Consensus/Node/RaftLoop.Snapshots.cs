@@ -71,8 +71,20 @@ internal sealed partial class RaftLoop
         }
 
         if (item.Restored) _core.OnSnapshotRestored(item.Position.Index, item.Position.Term);
+        FailParkedCommands();
         EndHold();
         item.Complete(true);
+    }
+
+    /// <summary>These commands may be based on the state that was replaced or rolled back, and delete what the other one needs.</summary>
+    private void FailParkedCommands()
+    {
+        for (int left = _parked.Count; left > 0; left--)
+        {
+            Proposal proposal = _parked.Dequeue();
+            if (proposal.Type == EntryType.Command) Finish(proposal, RaftErrors.SnapshotRestored);
+            else _parked.Enqueue(proposal);
+        }
     }
 
     /// <summary>Fails a restore that has no position yet, on leadership loss or shutdown.</summary>

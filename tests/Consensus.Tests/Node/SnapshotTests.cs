@@ -90,18 +90,20 @@ public class SnapshotTests
     }
 
     [Fact]
-    public async Task In_flight_writes_fail_when_a_snapshot_is_restored_and_later_ones_wait()
+    public async Task Writes_fail_until_a_snapshot_is_restored_and_a_barrier_waits()
     {
         await using SingleServer server = await SingleServer.StartAsync();
         server.Log.HoldSyncs();
         Task<ProposalResult> pending = server.ProposeAsync("pending");
         Task<string?> restore = RestoreAsync(server, 1, "restored");
         Assert.Equal(RaftErrors.SnapshotRestored, (await pending).Error);
-        Task<ProposalResult> later = server.ProposeAsync("later");
-        Assert.False(later.IsCompleted);
+        Task<ProposalResult> meanwhile = server.ProposeAsync("meanwhile"), barrier = server.Node.BarrierAsync().AsTask();
+        Assert.False(meanwhile.IsCompleted);
         server.Log.ReleaseSyncs();
         Assert.Null(await restore);
-        Assert.Null((await later).Error);
+        Assert.Equal(RaftErrors.SnapshotRestored, (await meanwhile).Error);
+        Assert.Null((await barrier).Error);
+        Assert.Null((await server.ProposeAsync("later")).Error);
         Assert.Equal(["restored", "later"], server.Machine.Applied);
     }
 

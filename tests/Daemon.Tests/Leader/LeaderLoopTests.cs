@@ -218,6 +218,16 @@ public sealed class LeaderLoopTests : AsyncDisposableTest
         Assert.Equal(RaftErrors.NotLeader, await _loop.ReestablishAsync(CancellationToken.None).AsTask().WaitAsync(Until.Deadline));
     }
 
+    [Fact]
+    public async Task Restore_that_fails_a_starting_routine_causes_no_transfer()
+    {
+        _second.Start = _ => Task.FromResult(_second.Starts == 1 ? $"failed to write: {RaftErrors.SnapshotRestored}" : null);
+        _raft.Lead(true);
+        await Until.True(() => _second.Starts == 1);
+        Assert.Null(await _loop.ReestablishAsync(CancellationToken.None).AsTask().WaitAsync(Until.Deadline));
+        Assert.True(_loop.ConsistentReadReady);
+    }
+
     private sealed class FakeRoutine : ILeaderRoutine
     {
         private int _starts;

@@ -250,6 +250,8 @@ internal sealed class LeaderLoop(
             leadership.ThrowIfCancellationRequested();
             ServerLog.EstablishFailed(logger, error);
             await RevokeAsync();
+            // The restore re-establishes leadership, and its caller waits for that.
+            if (RaftErrors.IsSnapshotRestored(error)) return TakeOver.Failed;
             await Task.Delay(HandOverDelay, time, leadership);
             return await HandOverAsync(leadership) ? TakeOver.HandedOver : TakeOver.Failed;
         }
