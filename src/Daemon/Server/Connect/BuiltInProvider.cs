@@ -24,14 +24,16 @@ internal sealed class BuiltInProvider : ICaProvider
     private const string NotInitialized = "provider not initialized";
 
     private readonly ConnectContext _context;
+    private readonly CaTerm _term;
     private volatile Signer? _signer;
 
     /// <summary>The key of the last CSR. It is not stored until its certificate arrives, so the current key keeps working.</summary>
     private string _pendingKey = "";
 
-    public BuiltInProvider(ConnectContext context, ProviderSettings settings, string clusterId, bool isStaged = false)
+    public BuiltInProvider(ConnectContext context, CaTerm term, ProviderSettings settings, string clusterId, bool isStaged = false)
     {
         _context = context;
+        _term = term;
         ClusterId = clusterId;
         Settings = settings;
         string keyType = isStaged ? string.Create(CultureInfo.InvariantCulture, $"{settings.KeyType},{settings.KeyBits},") : "";
@@ -57,7 +59,7 @@ internal sealed class BuiltInProvider : ICaProvider
     private CAConsulProviderState? Stored => _context.State.CaProviderState(Id);
 
     /// <summary>Returns a provider with the same settings that stores its keys under the staging ID.</summary>
-    public BuiltInProvider CreateStaged() => new(_context, Settings, ClusterId, isStaged: true);
+    public BuiltInProvider CreateStaged() => new(_context, _term, Settings, ClusterId, isStaged: true);
 
     /// <summary>Creates the provider state entry that holds the keys.</summary>
     public async ValueTask<string?> PrepareAsync()
@@ -163,7 +165,7 @@ internal sealed class BuiltInProvider : ICaProvider
     {
     }
 
-    private async ValueTask<string?> DeleteAsync(string id) => (await _context.ApplyAsync(
+    private async ValueTask<string?> DeleteAsync(string id) => (await _term.ApplyAsync(
         new CARequest { Op = CARequest.DeleteProviderState, ProviderState = new CAConsulProviderState { Id = id } })).Error;
 
     private string NewKey()
@@ -186,7 +188,7 @@ internal sealed class BuiltInProvider : ICaProvider
     }
 
     private async ValueTask<string?> StoreAsync(CAConsulProviderState state) =>
-        (await _context.ApplyAsync(new CARequest { Op = CARequest.SetProviderState, ProviderState = state })).Error;
+        (await _term.ApplyAsync(new CARequest { Op = CARequest.SetProviderState, ProviderState = state })).Error;
 
     private async ValueTask<RpcResult<ulong>> NextSerialAsync()
     {

@@ -2,6 +2,7 @@ using Consul.Fast.Daemon.Pki;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Net.Tasks;
 using Consul.Fast.Net.Timers;
+using Consul.Fast.Storage.Commands;
 
 namespace Consul.Fast.Daemon.Server.Connect;
 
@@ -14,16 +15,18 @@ internal sealed class CaTerm : IDisposable
     /// <summary>Longer than a request to Vault, so that a configuration change outlasts a check that hangs.</summary>
     private static readonly TimeSpan s_turnTimeout = TimeSpan.FromSeconds(30);
 
+    private readonly ConnectContext _context;
     private readonly TimeProvider _time;
+    private readonly object _lineage;
     private readonly CancellationTokenSource _end;
     private readonly SemaphoreSlim _turn = new(1, 1);
     private volatile TaskCompletionSource<string?> _checkRequest = CreateCheckRequest();
     private volatile ActiveCa? _active;
     private volatile string? _error;
 
-    public CaTerm(TimeProvider time, CancellationToken leadership)
+    public CaTerm(ConnectContext context, CancellationToken leadership)
     {
-        _time = time;
+        (_context, _time, _lineage) = (context, context.Server.Time, context.State.Lineage);
         _end = CancellationTokenSource.CreateLinkedTokenSource(leadership);
         Ended = _end.Token;
     }
@@ -87,6 +90,14 @@ internal sealed class CaTerm : IDisposable
             _turn.Release();
         }
     }
+
+    /// <summary>
+    /// Writes the CA's keys, roots or configuration, unless this term is over. A restore ends the term only after it has replaced the
+    /// state, and an operation that continued meanwhile could delete the restored root's key.
+    /// </summary>
+    public ValueTask<RpcResult<object?>> ApplyAsync(CARequest request) =>
+        Ended.IsCancellationRequested || _context.State.Lineage != _lineage
+            ? new(RpcResult<object?>.Fail(RpcErrors.NoLeader)) : _context.ApplyAsync(request);
 
     /// <summary>Ends the current or next <see cref="WaitForCheckAsync"/>.</summary>
     /// <param name="signingError">The error that the check may repair, or null.</param>

@@ -28,7 +28,7 @@ internal sealed partial class CertificateAuthority
 
     private async ValueTask<string?> ReconfigureAsync(CaTerm term, CAConfiguration requested)
     {
-        RpcResult<CAConfiguration> read = await EnsureConfigurationAsync();
+        RpcResult<CAConfiguration> read = await EnsureConfigurationAsync(term);
         if (read.Error is { } unread) return unread;
         CAConfiguration stored = read.Value;
         if (requested.State is { Count: > 0 } && !SortedMap<string>.Same(requested.State, stored.State))

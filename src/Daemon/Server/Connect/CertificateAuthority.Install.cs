@@ -98,7 +98,7 @@ internal sealed partial class CertificateAuthority
         if (newRoot is null)
         {
             return change is null ? null
-                : (await context.ApplyAsync(new CARequest { Op = CARequest.SetConfig, Configuration = change })).Error;
+                : (await term.ApplyAsync(new CARequest { Op = CARequest.SetConfig, Configuration = change })).Error;
         }
 
         var roots = context.State.CaRoots(watches: null);
@@ -113,7 +113,7 @@ internal sealed partial class CertificateAuthority
             request = request with { Op = CARequest.SetRootsAndConfig, Configuration = next };
         }
 
-        RpcResult<object?> replaced = await context.ApplyAsync(request);
+        RpcResult<object?> replaced = await term.ApplyAsync(request);
         return replaced.Error ?? (replaced.Value is false ? "could not atomically update roots and config" : null);
     }
 }

@@ -45,7 +45,7 @@ internal sealed partial class CertificateAuthority
     {
         // A secondary datacenter can do nothing until it has the primary's roots.
         if (!context.IsPrimary && term.PrimaryRoots.FindActive() is null) return;
-        string? error = await term.RunAsync(async () => await NormalizeRootsAsync()
+        string? error = await term.RunAsync(async () => await NormalizeRootsAsync(term)
             ?? await (context.IsPrimary ? InitializePrimaryAsync(term) : AdoptAsync(term))
             ?? await RenewAsync(term) ?? await CheckSigningAsync(term));
         term.Error = error;
@@ -68,24 +68,24 @@ internal sealed partial class CertificateAuthority
         : SignUnderPrimaryAsync(term, active.Provider, change: null, choice);
 
     /// <summary>Earlier releases stored a configured root as it was written, even if proxies could not read it.</summary>
-    private async ValueTask<string?> NormalizeRootsAsync()
+    private async ValueTask<string?> NormalizeRootsAsync(CaTerm term)
     {
         var roots = context.State.CaRoots(watches: null);
         CARoot[] normalized = [.. roots.Value.Select(static root => root with { RootCert = PemText.Normalize(root.RootCert) })];
         return normalized.SequenceEqual(roots.Value) ? null
-            : (await context.ApplyAsync(new CARequest { Op = CARequest.SetRoots, Index = roots.Index, Roots = normalized })).Error;
+            : (await term.ApplyAsync(new CARequest { Op = CARequest.SetRoots, Index = roots.Index, Roots = normalized })).Error;
     }
 
     private async Task PruneAsync(CancellationToken leading)
     {
         while (await context.Server.Time.SleepAsync(s_maintenanceInterval, leading))
         {
-            if (_term is { } term && await term.RunAsync(PruneAsync) is { } error) ConnectLog.NotPruned(logger, error);
+            if (_term is { } term && await term.RunAsync(() => PruneAsync(term)) is { } error) ConnectLog.NotPruned(logger, error);
         }
     }
 
     /// <summary>Removes expired intermediates, and roots that were rotated out so long ago that all their leaves have expired.</summary>
-    private async ValueTask<string?> PruneAsync()
+    private async ValueTask<string?> PruneAsync(CaTerm term)
     {
         RpcResult<ProviderSettings> settings = ProviderSettings.Read(context.State.CaConfiguration(watches: null)?.Config);
         if (settings.Error is { } error) return error;
@@ -96,6 +96,6 @@ internal sealed partial class CertificateAuthority
         foreach (CARoot old in roots.Value.Except(retained)) ConnectLog.RootPruned(logger, old.Id);
         retained = [.. retained.Select(root => RootRecord.WithoutExpired(root, now))];
         if (retained.SequenceEqual(roots.Value)) return null;
-        return (await context.ApplyAsync(new CARequest { Op = CARequest.SetRoots, Index = roots.Index, Roots = retained })).Error;
+        return (await term.ApplyAsync(new CARequest { Op = CARequest.SetRoots, Index = roots.Index, Roots = retained })).Error;
     }
 }

@@ -30,7 +30,7 @@ internal sealed partial class CertificateAuthority(ConnectContext context, ILogg
     public async ValueTask<string?> StartAsync(CancellationToken leadership)
     {
         if (!context.Server.Acl.HasMesh) return null;
-        var term = new CaTerm(context.Server.Time, leadership);
+        var term = new CaTerm(context, leadership);
         _term = term;
         if (DescribeIgnoredSettings() is { } ignored) ConnectLog.SettingsIgnored(logger, ignored);
         // Leadership waits only for the built-in provider, which needs nothing but Raft.
@@ -87,7 +87,7 @@ internal sealed partial class CertificateAuthority(ConnectContext context, ILogg
     }
 
     /// <summary>Returns the stored CA configuration. On first start, stores this agent's configuration.</summary>
-    private async ValueTask<RpcResult<CAConfiguration>> EnsureConfigurationAsync()
+    private async ValueTask<RpcResult<CAConfiguration>> EnsureConfigurationAsync(CaTerm term)
     {
         CAConfiguration? stored = context.State.CaConfiguration(watches: null);
         CAConfiguration next;
@@ -107,7 +107,7 @@ internal sealed partial class CertificateAuthority(ConnectContext context, ILogg
             next = stored with { Config = new FreeMap(pairs) };
         }
 
-        RpcResult<object?> written = await context.ApplyAsync(new CARequest { Op = CARequest.SetConfig, Configuration = next });
+        RpcResult<object?> written = await term.ApplyAsync(new CARequest { Op = CARequest.SetConfig, Configuration = next });
         return written.Error is { } error
             ? RpcResult<CAConfiguration>.Fail(error) : context.State.CaConfiguration(watches: null) ?? next;
     }
@@ -117,7 +117,7 @@ internal sealed partial class CertificateAuthority(ConnectContext context, ILogg
     private async ValueTask<RpcResult<ICaProvider>> OpenProviderAsync(CaTerm term, string? primaryClusterId)
     {
         if (term.Provider is { } open && open.ClusterId == (primaryClusterId ?? open.ClusterId)) return RpcResult<ICaProvider>.Ok(open);
-        RpcResult<CAConfiguration> read = await EnsureConfigurationAsync();
+        RpcResult<CAConfiguration> read = await EnsureConfigurationAsync(term);
         if ((read.Error ?? CaProviders.ValidateName(read.Value.Provider)) is { } error) return RpcResult<ICaProvider>.Fail(error);
         RpcResult<ICaProvider> created = CreateProvider(term, read.Value with { ClusterId = primaryClusterId ?? read.Value.ClusterId });
         if (created.Error is not null) return created;
@@ -134,6 +134,6 @@ internal sealed partial class CertificateAuthority(ConnectContext context, ILogg
         (FreeMap? config, string clusterId) = (configuration.Config, configuration.ClusterId);
         return RpcResult<ICaProvider>.Ok(configuration.Provider == CaProviders.Vault
             ? new VaultProvider(context, VaultSettings.Read(config, context.IsPrimary).Value, clusterId, logger, term.Ended)
-            : new BuiltInProvider(context, ProviderSettings.Read(config).Value, clusterId));
+            : new BuiltInProvider(context, term, ProviderSettings.Read(config).Value, clusterId));
     }
 }

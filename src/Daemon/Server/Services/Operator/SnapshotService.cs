@@ -129,27 +129,41 @@ internal sealed class SnapshotService(
                 SystemMetadataEntry.OlderServers, OlderServers.Read(server.Store.Current).WithThisRelease().Format()),
             .. pausesPeerings ? [RestoredPeerings.CreatePause(read.Meta.Index)] : (SystemMetadataEntry[])[],
         ]);
-        _readiness.IsRestoring = true;
+        object lineage = server.Store.Current.Lineage;
+        string? error, failure = null;
         try
         {
-            // Raft would append a write that is already authorized to the restored state.
-            if (server.WriteOrder is { } order) await order.DrainAsync();
-            if (await server.Consensus.RestoreAsync(read.Meta, adopt?.Invoke(complete) ?? complete, cancellation) is { } error)
-                return RpcResult<IReadOnlyList<string>>.Fail(RestoreFailed + error);
-            foreach (string warning in ListWarnings()) SnapshotLog.RestoreWarning(logger, warning);
-            ServerLog.SnapshotRestored(logger, read.Meta.Id, read.Meta.Index);
-            // The marker's commit proves that a quorum has the restored state. It is needed even if the caller has cancelled.
-            var marker = new RestoreMarker(server.Store, new CommandProposer(server.Consensus));
-            if (await marker.CommitAsync(read.Meta.Index) is { } unsettled) return RpcResult<IReadOnlyList<string>>.Fail(unsettled);
+            error = await ReplaceStateAsync();
         }
         finally
         {
-            _readiness.IsRestoring = false;
+            // The leader routines belong to one lineage, which a restore replaces even if it is then rolled back.
+            if (server.Store.Current.Lineage != lineage) failure = await reestablishLeadership(cancellation);
         }
 
-        if (await reestablishLeadership(cancellation) is { } failure) return RpcResult<IReadOnlyList<string>>.Fail(failure);
+        if ((error ?? failure) is { } first) return RpcResult<IReadOnlyList<string>>.Fail(first);
         return RpcResult<IReadOnlyList<string>>.Ok(
             levels.Level > levelBefore ? [.. ListWarnings(), StateFeature.DescribeRaise(levels.Level)] : ListWarnings());
+
+        async ValueTask<string?> ReplaceStateAsync()
+        {
+            _readiness.IsRestoring = true;
+            try
+            {
+                // Raft would append a write that is already authorized to the restored state.
+                if (server.WriteOrder is { } order) await order.DrainAsync();
+                if (await server.Consensus.RestoreAsync(read.Meta, adopt?.Invoke(complete) ?? complete, cancellation) is { } unrestored)
+                    return RestoreFailed + unrestored;
+                foreach (string warning in ListWarnings()) SnapshotLog.RestoreWarning(logger, warning);
+                ServerLog.SnapshotRestored(logger, read.Meta.Id, read.Meta.Index);
+                // The marker's commit proves that a quorum has the restored state. It is needed even if the caller has cancelled.
+                return await new RestoreMarker(server.Store, new CommandProposer(server.Consensus)).CommitAsync(read.Meta.Index);
+            }
+            finally
+            {
+                _readiness.IsRestoring = false;
+            }
+        }
 
         IReadOnlyList<string> ListWarnings()
         {
