@@ -85,9 +85,10 @@ internal sealed class DeferredLeave(AgentConfig config, TimeProvider time, ILogg
             // A list that does not respond is judged by what an earlier run has found there, or by the servers that it names.
             PoolKind? found = target is not null ? cluster.Classify(target.Members)
                 : isRecorded && lines[1] == LeadsElsewhere ? PoolKind.Other : null;
+            string id = isRecorded ? lines[0] : config.Node.Id;
             // Only a pool that still lists this agent can declare it failed meanwhile. A former member may run alone by now.
             bool KeepsAgent(PoolListing listing) =>
-                found is null && MayNameOwnServer(listed, listing, lastServers) && listing.Members.Any(member => member.Name == self.Name);
+                found is null && MayNameOwnServer(listed, listing, lastServers) && listing.Members.Any(member => member.Tag("id") == id);
             PoolListing? own = target is not null && target.Members.Any(cluster.IsOwnServer)
                 ? target : await probe.FindOwnPoolAsync(lastServers.Addresses, KeepsAgent, CancellationToken.None);
             PoolKind kind = found
@@ -95,7 +96,7 @@ internal sealed class DeferredLeave(AgentConfig config, TimeProvider time, ILogg
             var situation = new JoinSituation(
                 JoinSource.List, IsStarting: true, HasChangedList: list.Length > 0, own is not null && cluster.IsFromOwnServer(own));
             bool moves = JoinRule.Decide(kind, situation) == JoinDecision.Move;
-            bool isSameMember = await LeaveIfChangedAsync(pool, own, self, isRecorded ? lines[0] : null, moves);
+            bool isSameMember = await LeaveIfChangedAsync(pool, own, self, id, moves);
             _hasUnconfirmedList = isSameMember && situation.HasChangedList;
             HasStayed = _hasUnconfirmedList && !moves;
         }
@@ -149,11 +150,10 @@ internal sealed class DeferredLeave(AgentConfig config, TimeProvider time, ILogg
 
     /// <summary>Leaves if the agent moves or is another member now. The pool's other members would otherwise pull the agent back.</summary>
     /// <param name="own">The previous run's pool; null if it is unreachable.</param>
-    /// <param name="recordedId">Null if the previous run has recorded no node ID.</param>
+    /// <param name="id">The previous run's node ID, or the current one if none was recorded.</param>
     /// <returns>Whether the agent is the same member as before.</returns>
-    private async Task<bool> LeaveIfChangedAsync(FormerPool pool, PoolListing? own, Member self, string? recordedId, bool moves)
+    private async Task<bool> LeaveIfChangedAsync(FormerPool pool, PoolListing? own, Member self, string id, bool moves)
     {
-        string id = recordedId ?? config.Node.Id;
         Member former = FindFormer(own?.Members ?? [], id, self);
         // Only a client records a node ID, so a server that finds one has changed its role.
         bool isSameMember = HaveSameIdentity(former, self) && id == config.Node.Id && !config.Server.Enabled
