@@ -12,7 +12,7 @@ namespace Consul.Fast.Net.Buffers;
 /// <param name="retainedBytesMax">The maximum total size of the free large arrays.</param>
 /// <param name="reservedBytesMax">
 /// The maximum total size of the released arrays that stay available, for work that recurs after minutes. They are a part of the heap, but
-/// on Linux not of the resident memory.
+/// on Linux not of the resident memory, unless a compaction moves them.
 /// </param>
 public sealed class BufferPool(TimeProvider time, long retainedBytesMax = BufferPool.DefaultRetainedBytes, long reservedBytesMax = 0)
     : ArrayPool<byte>
