@@ -28,14 +28,14 @@ internal sealed record WalSegment(ulong Id, ulong BaseIndex, ulong MinIndex, ulo
         try
         {
             using var document = JsonDocument.Parse(json);
-            foreach (JsonElement segment in document.RootElement.GetProperty("Segments").EnumerateArray())
+            foreach (JsonElement segment in GetField(document.RootElement, "Segments").EnumerateArray())
             {
-                ulong GetNumber(string name) => segment.GetProperty(name).GetUInt64();
-                bool isSealed = segment.GetProperty("SealTime").GetString()?.StartsWith("0001-", StringComparison.Ordinal) == false;
+                ulong GetNumber(string name) => GetField(segment, name).GetUInt64();
+                bool isSealed = GetField(segment, "SealTime").GetString()?.StartsWith("0001-", StringComparison.Ordinal) == false;
                 segments.Add(new(GetNumber("ID"), GetNumber("BaseIndex"), GetNumber("MinIndex"), isSealed ? GetNumber("MaxIndex") : null));
             }
         }
-        catch (Exception ex) when (ex is JsonException or KeyNotFoundException or InvalidOperationException or FormatException)
+        catch (Exception ex) when (ex is JsonException or InvalidOperationException or FormatException)
         {
             throw new InvalidDataException("its list of segments cannot be decoded", ex);
         }
@@ -84,6 +84,9 @@ internal sealed record WalSegment(ulong Id, ulong BaseIndex, ulong MinIndex, ulo
 
         return false;
     }
+
+    private static JsonElement GetField(JsonElement record, string name) =>
+        record.TryGetProperty(name, out JsonElement value) ? value : throw new JsonException($"the field {name} is missing");
 
     /// <summary>The header is written with the first batch, so it may still be zeros.</summary>
     private bool HasHeader(ReadOnlySpan<byte> content)
