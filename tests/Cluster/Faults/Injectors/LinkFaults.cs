@@ -84,7 +84,8 @@ internal sealed class SlowUplink : Fault
         int bytesPerSecond = random.Next(90_000, 200_000);
         round.Cluster.Network.LimitUplink(client, bytesPerSecond);
         long before = CountSent();
-        await round.ExpectWithinAsync(client, new(HttpMethod.Put, $"kv/{round.Name}/large", new byte[ValueBytes]), 1 + (ValueBytes / bytesPerSecond));
+        double seconds = 1 + ((double)ValueBytes / bytesPerSecond);
+        await round.ExpectWithinAsync(client, new(HttpMethod.Put, $"kv/{round.Name}/large", new byte[ValueBytes]), seconds);
         Assert.InRange(CountSent() - before, ValueBytes, 1.5 * ValueBytes);
         round.Cluster.Network.Heal();
         await round.RetryAsync(ApiRequest.Delete($"kv/{round.Name}/large"));
