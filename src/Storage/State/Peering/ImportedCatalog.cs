@@ -26,6 +26,12 @@ internal sealed class ImportedCatalog(string peer, StateTables tables, CatalogLi
 
     public CatalogLists Lists => lists;
 
+    /// <summary>
+    /// False if a restore would assign this catalog's index rows to another catalog. No peering can have such a name, but a registration in
+    /// a snapshot can.
+    /// </summary>
+    public bool HasIndexNames => ParseIndexName(FormatIndexName("")).Peer == peer;
+
     /// <summary>The view that <see cref="ClusterState.ImportedFrom"/> returned last.</summary>
     public ClusterState? View
     {

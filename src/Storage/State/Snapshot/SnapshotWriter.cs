@@ -55,6 +55,7 @@ internal sealed class SnapshotWriter(Stream output, CancellationToken cancellati
     {
         foreach (ByteMapEntry<ImportedCatalog> catalog in imports.All())
         {
+            if (!catalog.Value.HasIndexNames) continue;
             foreach (ByteMapEntry<IndexRow> row in catalog.Value.Tables.Index.All())
             {
                 var record = new IndexRecord(catalog.Value.FormatIndexName(row.Value.Name), row.Value.Value);
