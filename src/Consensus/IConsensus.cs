@@ -41,8 +41,8 @@ public interface IConsensus
     ValueTask<(SnapshotMeta? Snapshot, string? Error)> SnapshotAsync(CancellationToken cancellation = default);
 
     /// <summary>
-    /// Replaces the state with a user snapshot, at a new index above all log entries. Pending writes, and those that are proposed
-    /// meanwhile, fail with <see cref="RaftErrors.SnapshotRestored"/>.
+    /// Replaces the state with a user snapshot, at a new index above all log entries. Pending writes fail with
+    /// <see cref="RaftErrors.SnapshotRestored"/>, and so do those that are proposed meanwhile, unless the state is never replaced.
     /// </summary>
     /// <returns>Null on success, otherwise the error.</returns>
     ValueTask<string?> RestoreAsync(SnapshotMeta meta, Stream state, CancellationToken cancellation = default);

@@ -71,7 +71,7 @@ internal sealed partial class RaftLoop
         }
 
         if (item.Restored) _core.OnSnapshotRestored(item.Position.Index, item.Position.Term);
-        FailParkedCommands();
+        if (item.HasReplacedState) FailParkedCommands();
         EndHold();
         item.Complete(true);
     }

@@ -86,11 +86,14 @@ internal sealed class ConfirmRestoreItem(SnapshotPosition position) : CallItem<b
 /// Ends a restore. For a successful restore, the result is false if leadership was lost in the meantime. The caller must then roll back the
 /// state and end the restore again as failed.
 /// </summary>
-internal sealed class EndRestoreItem(SnapshotPosition position, bool restored) : CallItem<bool>
+internal sealed class EndRestoreItem(SnapshotPosition position, bool restored, bool hasReplacedState) : CallItem<bool>
 {
     public SnapshotPosition Position => position;
 
     public bool Restored => restored;
+
+    /// <inheritdoc cref="StateReplacement.HasReplacedState"/>
+    public bool HasReplacedState => hasReplacedState;
 }
 
 /// <summary>A snapshot from the leader. Also serves as the core's reply token.</summary>

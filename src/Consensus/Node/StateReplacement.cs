@@ -20,6 +20,9 @@ internal sealed class StateReplacement(ApplyLoop apply, ISnapshotStore store, Sn
     /// <summary>True once the new state is restored and stored.</summary>
     public bool IsDone => _stored is not null;
 
+    /// <summary>True if the new state has been visible, even if it was then rolled back.</summary>
+    public bool HasReplacedState { get; private set; }
+
     /// <summary>Restores and stores the snapshot. On an exception, all changes are rolled back.</summary>
     /// <param name="mayStore">Called to confirm before the snapshot is committed to the store.</param>
     /// <returns>False if <c>mayStore</c> declined, in which case the old state has been restored.</returns>
@@ -88,7 +91,7 @@ internal sealed class StateReplacement(ApplyLoop apply, ISnapshotStore store, Sn
     {
         EarlierState before = apply.Remember();
         apply.Restore(state, position);
-        _before = before;
+        (_before, HasReplacedState) = (before, true);
         state.StoreRest();
         return true;
     }

@@ -30,7 +30,7 @@ internal sealed class UserRestore(RaftLoop loop, ApplyLoop apply, ISnapshotStore
         try
         {
             if (!await replacement.RunAsync(state, () => IsStillWantedAsync(position), CancellationToken.None).ConfigureAwait(false) ||
-                !await EndAsync(position, restored: true).ConfigureAwait(false))
+                !await EndAsync(position, replacement, restored: true).ConfigureAwait(false))
             {
                 error = RaftErrors.LeadershipLost;
                 await replacement.UndoAsync().ConfigureAwait(false);
@@ -43,7 +43,7 @@ internal sealed class UserRestore(RaftLoop loop, ApplyLoop apply, ISnapshotStore
         finally
         {
             // Also runs after an exception. No entries are applied until the old state has been restored.
-            if (!replacement.IsDone || error is not null) await EndAsync(position, restored: false).ConfigureAwait(false);
+            if (!replacement.IsDone || error is not null) await EndAsync(position, replacement, restored: false).ConfigureAwait(false);
         }
 
         return error;
@@ -56,9 +56,9 @@ internal sealed class UserRestore(RaftLoop loop, ApplyLoop apply, ISnapshotStore
         return new(confirm.Task);
     }
 
-    private Task<bool> EndAsync(SnapshotPosition position, bool restored)
+    private Task<bool> EndAsync(SnapshotPosition position, StateReplacement replacement, bool restored)
     {
-        EndRestoreItem end = new(position, restored);
+        EndRestoreItem end = new(position, restored, replacement.HasReplacedState);
         loop.Post(end);
         return end.Task;
     }

@@ -107,6 +107,23 @@ public class SnapshotTests
         Assert.Equal(["restored", "later"], server.Machine.Applied);
     }
 
+    [Theory]
+    [InlineData("!damaged", null)]
+    [InlineData("new", RaftErrors.SnapshotRestored)]
+    public async Task Write_during_a_failed_restore_fails_only_after_a_rollback(string state, string? error)
+    {
+        await using SingleServer server = await SingleServer.StartAsync();
+        server.Snapshots.CommitError = "No space left on device";
+        server.Log.HoldSyncs();
+        Task<ProposalResult> pending = server.ProposeAsync("pending");
+        Task<string?> restore = RestoreAsync(server, 1, state);
+        await pending;
+        Task<ProposalResult> meanwhile = server.ProposeAsync("meanwhile");
+        server.Log.ReleaseSyncs();
+        Assert.NotNull(await restore);
+        Assert.Equal(error, (await meanwhile).Error);
+    }
+
     [Fact]
     public async Task A_snapshot_that_the_state_machine_rejects_changes_nothing()
     {

@@ -250,7 +250,7 @@ internal sealed class LeaderLoop(
             leadership.ThrowIfCancellationRequested();
             ServerLog.EstablishFailed(logger, error);
             await RevokeAsync();
-            // The restore re-establishes leadership, and its caller waits for that.
+            // A successful restore waits until this server has re-established leadership.
             if (RaftErrors.IsSnapshotRestored(error)) return TakeOver.Failed;
             await Task.Delay(HandOverDelay, time, leadership);
             return await HandOverAsync(leadership) ? TakeOver.HandedOver : TakeOver.Failed;
