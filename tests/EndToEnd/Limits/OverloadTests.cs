@@ -8,7 +8,9 @@ namespace Consul.Fast.EndToEnd.Tests;
 public sealed class OverloadTests : IDisposable
 {
     private const string Manager = ClosedCluster.Manager;
-    private const int FloodConnections = 48;
+
+    /// <summary>Only a lasting backlog that delays others is throttled. A fast machine serves 48 connections without either.</summary>
+    private const int FloodConnections = 128;
 
     private static readonly TimeSpan Deadline = 4 * Until.Deadline;
 
