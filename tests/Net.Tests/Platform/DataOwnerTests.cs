@@ -73,24 +73,24 @@ public sealed partial class DataOwnerTests : IDisposable
     }
 
     [RootFact]
-    public async Task Root_retains_its_files_without_all_capabilities()
+    public void Root_retains_its_files_without_all_capabilities()
     {
         Run("chmod 777 data");
 
         foreach (int capability in (int[])[ChangeOwner, OverrideAccess, ActAsOwner])
-            await RunWithoutAsync(capability, () => Write($"data/{capability}"));
+            RunWithout(capability, () => Write($"data/{capability}"));
 
         Assert.Equal(Root, GetOwners("data/*"));
         Assert.Contains("capabilities", Assert.Single(_warnings), StringComparison.Ordinal);
     }
 
     [RootFact]
-    public async Task Other_users_of_a_file_are_detected_with_the_capabilities_of_a_container()
+    public void Other_users_of_a_file_are_detected_with_the_capabilities_of_a_container()
     {
         Write("data/file");
         using SafeFileHandle file = File.OpenHandle($"{_root}/data/file", access: FileAccess.Write, share: FileShare.ReadWrite);
 
-        await RunWithoutAsync(Lease, () =>
+        RunWithout(Lease, () =>
         {
             Assert.False(CurrentPlatform.Files.HasOtherUser(file));
             using SafeFileHandle other = File.OpenHandle($"{_root}/data/file", share: FileShare.ReadWrite);
@@ -100,17 +100,25 @@ public sealed partial class DataOwnerTests : IDisposable
         Assert.Equal(User, GetOwners("data/file"));
     }
 
-    /// <summary>Capabilities belong to a thread, so the action gets a new one.</summary>
-    private static Task RunWithoutAsync(int capability, Action action) => Task.Factory.StartNew(
-        () =>
+    /// <summary>
+    /// Capabilities belong to a thread, so the action gets a new one. It completes no task, because a continuation could run on it, or on a
+    /// thread that inherits its capabilities.
+    /// </summary>
+    private static void RunWithout(int capability, Action action)
+    {
+        Exception? failure = null;
+        var thread = new Thread(() => failure = Record.Exception(() =>
         {
             uint[] header = [0x20080522, 0], sets = new uint[6];
             Assert.Equal(0, ReadCapabilities(header, sets));
             sets[0] &= ~(1u << capability);
             Assert.Equal(0, SetCapabilities(header, sets));
             action();
-        },
-        CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        }));
+        thread.Start();
+        thread.Join();
+        Assert.Null(failure);
+    }
 
     [LibraryImport("libc", EntryPoint = "capget")]
     private static partial int ReadCapabilities(Span<uint> header, Span<uint> sets);
