@@ -56,8 +56,8 @@ public sealed class NameResolverTests : IDisposable
     [Fact]
     public async Task Slow_names_use_at_most_half_of_the_threads()
     {
-        // Every previously resolved name is classified as slow.
-        var resolver = new NameResolver("test", Threads, Find) { SlowAfter = TimeSpan.Zero, Limit = Until.Deadline };
+        // Every previously resolved name is classified as slow, even if its lookup took less than one tick.
+        var resolver = new NameResolver("test", Threads, Find) { SlowAfter = TimeSpan.MinValue, Limit = Until.Deadline };
         _responses.Set();
         await DeadAsync();
         _responses.Reset();
