@@ -20,12 +20,15 @@ public interface IStateMachine
     /// <summary>Captures the current state for a snapshot, in constant time and without copying.</summary>
     IStateCapture Capture();
 
-    /// <summary>Replaces the whole state with the contents of a state stream. On failure the old state is preserved.</summary>
+    /// <summary>Reads a state stream, without changing the current state.</summary>
     /// <exception cref="InvalidDataException">The stream is corrupt; the message gives the position.</exception>
-    void Restore(Stream state);
+    IStateCapture Read(Stream state);
 
-    /// <summary>Rolls back, in constant time, to a state returned by this machine's <see cref="Capture"/>.</summary>
-    void Revert(IStateCapture capture);
+    /// <summary>
+    /// Replaces the whole state with one from <see cref="Capture"/> or <see cref="Read"/>. After an exception, such as for lack of memory,
+    /// the state may be partly replaced.
+    /// </summary>
+    void Replace(IStateCapture capture);
 
     /// <summary>
     /// Called when a recovery with <c>peers.json</c> has applied the whole log, before it captures the state. Later indexes may already

@@ -99,18 +99,14 @@ internal sealed class ApplyLoop(
     public EarlierState Remember() =>
         new(machine.Capture(), _machineIndex, _machineTerm, _configuration, statusPublisher.Status);
 
-    /// <summary>Replaces the state. On failure the old state is preserved. Must be called within <see cref="RunAsync"/>.</summary>
-    public void Restore(Stream state, SnapshotPosition position)
-    {
-        machine.Restore(state);
-        SetPosition(position.Index, position.Term, position.Configuration);
-    }
+    /// <summary>Replaces the state. An unreadable stream changes nothing. Must be called within <see cref="RunAsync"/>.</summary>
+    public void Restore(Stream state, SnapshotPosition position) =>
+        Replace(machine.Read(state), position.Index, position.Term, position.Configuration);
 
     /// <summary>Rolls back to a captured state. Must be called within <see cref="RunAsync"/>.</summary>
     public void Revert(EarlierState earlier)
     {
-        machine.Revert(earlier.State);
-        SetPosition(earlier.MachineIndex, earlier.MachineTerm, earlier.Configuration);
+        Replace(earlier.State, earlier.MachineIndex, earlier.MachineTerm, earlier.Configuration);
         statusPublisher.PublishApplied(earlier.Status.AppliedIndex, earlier.Status.AppliedTerm);
     }
 
@@ -154,6 +150,21 @@ internal sealed class ApplyLoop(
         Log.ApplyFailed(logger, exception);
         FailRest();
         onException(exception);
+    }
+
+    /// <summary>A failure stops the loop, because later entries would be applied to a partly replaced state.</summary>
+    private void Replace(IStateCapture state, ulong index, ulong term, ConfigurationPoint configuration)
+    {
+        try
+        {
+            machine.Replace(state);
+            SetPosition(index, term, configuration);
+        }
+        catch (Exception exception)
+        {
+            OnException(exception);
+            throw;
+        }
     }
 
     private void ApplyIncoming()

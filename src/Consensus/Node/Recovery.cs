@@ -66,7 +66,7 @@ internal sealed class Recovery(ILogStore log, ISnapshotStore snapshots, IStateMa
             try
             {
                 using Stream state = snapshots.Open(snapshot);
-                machine.Restore(state);
+                machine.Replace(machine.Read(state));
                 Log.SnapshotRestored(logger, snapshot.Id);
                 return snapshot;
             }

@@ -79,19 +79,39 @@ public sealed class StateStore(
 
     public IStateCapture Capture() => Capture(_chunks.Capture(), out _);
 
-    public void Restore(Stream state)
+    public void Restore(Stream state) => Replace(Read(state));
+
+    public IStateCapture Read(Stream state)
     {
         long start = Stopwatch.GetTimestamp();
         RestoredState restored = SnapshotReader.Read(state, _current.Tables);
         if (AnnounceLevel(new ClusterState(restored.Tables, version: 0, previous: null).Level) is { } error)
             throw new InvalidDataException(error);
         (StateTables tables, SavedWriteResults results) = SavedWriteResults.Extract(restored.Tables);
-        Replace(new StateCapture(tables, results, restored.Chunks));
         foreach (string skipped in restored.Skipped) StorageLog.SkippedRecords(_logger, skipped);
         metrics?.SetGauge("raft.fsm.lastRestoreDuration", Stopwatch.GetElapsedTime(start).TotalMilliseconds);
+        return new StateCapture(tables, results, restored.Chunks);
     }
 
-    public void Revert(IStateCapture capture) => Replace((StateCapture)capture);
+    public void Replace(IStateCapture capture)
+    {
+        var replacement = (StateCapture)capture;
+        _edit.Reset(replacement.Tables);
+        _edit.NextBatch();
+        _chunks.Restore(replacement.Chunks);
+        var logs = new ChangeLogs(kvLogBytes, CatalogLogBytes);
+        var state = new ClusterState(replacement.Tables, _current.Version + 1, previous: null, logs: logs);
+        state.Logs.Kv.StartAt(state.KvTableIndex, replacesState: _current.Version > 1);
+        state.Logs.Catalog.StartAt(state.DumpIndex, replacesState: _current.Version > 1);
+        state.Logs.Imports.StartAt(state.ImportsIndex, replacesState: _current.Version > 1);
+        lock (_publishing)
+        {
+            WriteResults.Load(replacement.Results);
+            Volatile.Write(ref _current, state);
+        }
+
+        Watches.Abandon(_current.Version);
+    }
 
     public void MarkRecovery(ulong lastIndex)
     {
@@ -110,25 +130,6 @@ public sealed class StateStore(
             lastIndex = _current.LastIndex;
             return new StateCapture(_current.Tables, WriteResults.CaptureCommitted(), chunks);
         }
-    }
-
-    private void Replace(StateCapture capture)
-    {
-        StateTables tables = capture.Tables;
-        _edit.Reset(tables);
-        _edit.NextBatch();
-        _chunks.Restore(capture.Chunks);
-        var state = new ClusterState(tables, _current.Version + 1, previous: null, logs: new ChangeLogs(kvLogBytes, CatalogLogBytes));
-        state.Logs.Kv.StartAt(state.KvTableIndex, replacesState: _current.Version > 1);
-        state.Logs.Catalog.StartAt(state.DumpIndex, replacesState: _current.Version > 1);
-        state.Logs.Imports.StartAt(state.ImportsIndex, replacesState: _current.Version > 1);
-        lock (_publishing)
-        {
-            WriteResults.Load(capture.Results);
-            Volatile.Write(ref _current, state);
-        }
-
-        Watches.Abandon(_current.Version);
     }
 
     /// <summary>Only replayed entries are aged, so that a clock that differs from the leader's cannot shorten other lock-delays.</summary>

@@ -13,6 +13,9 @@ internal sealed class FakeMachine : IStateMachine
 
     public Exception? ApplyException { get; set; }
 
+    /// <summary><see cref="Replace"/> throws after it has switched to the state that consists of this command.</summary>
+    public string? FailingState { get; set; }
+
     public IReadOnlyList<string> Applied { get { lock (_lock) return [.. _applied]; } }
 
     public void Apply(ReadOnlySpan<LogEntry> entries, Span<object?> results)
@@ -41,17 +44,18 @@ internal sealed class FakeMachine : IStateMachine
         lock (_lock) return new State([.. _applied]);
     }
 
-    public void Restore(Stream state)
+    public IStateCapture Read(Stream state)
     {
         using StreamReader reader = new(state, leaveOpen: true);
         string text = reader.ReadToEnd();
         if (text.StartsWith('!')) throw new InvalidDataException(text);
-        lock (_lock) _applied = [.. text.Split('\n', StringSplitOptions.RemoveEmptyEntries)];
+        return new State([.. text.Split('\n', StringSplitOptions.RemoveEmptyEntries)]);
     }
 
-    public void Revert(IStateCapture capture)
+    public void Replace(IStateCapture capture)
     {
         lock (_lock) _applied = [.. ((State)capture).Applied];
+        if (Applied is [string only] && only == FailingState) throw new InsufficientMemoryException();
     }
 
     /// <summary>Returns the length of the whole command once all its chunks have arrived. Supports one command at a time.</summary>

@@ -72,8 +72,8 @@ public class AllocationTests
 
         public IStateCapture Capture() => throw new NotSupportedException();
 
-        public void Restore(Stream state) => throw new NotSupportedException();
+        public IStateCapture Read(Stream state) => throw new NotSupportedException();
 
-        public void Revert(IStateCapture capture) => throw new NotSupportedException();
+        public void Replace(IStateCapture capture) => throw new NotSupportedException();
     }
 }

@@ -146,6 +146,23 @@ public class SnapshotTests
         Assert.Equal(["old", "more"], server.Machine.Applied);
     }
 
+    [Theory]
+    [InlineData("new")]
+    [InlineData("old")]
+    public async Task Server_stops_if_a_restore_or_its_rollback_replaces_the_state_partly(string failingState)
+    {
+        await using SingleServer server = await SingleServer.StartAsync();
+        await server.ProposeAsync("old");
+        server.Snapshots.CommitError = "No space left on device";
+        server.Machine.FailingState = failingState;
+        await Assert.ThrowsAsync<InsufficientMemoryException>(() => RestoreAsync(server, 10, "new"));
+        Assert.NotNull((await server.ProposeAsync("more")).Error);
+        Assert.IsType<InsufficientMemoryException>(await server.Node.Failure);
+
+        SingleServer next = await SingleServer.StartAsync(server.Log.Crash(), server.Snapshots);
+        await using (next) Assert.Equal(["old"], next.Machine.Applied);
+    }
+
     [Fact]
     public async Task A_restore_needs_a_leader()
     {

@@ -33,7 +33,7 @@ public sealed class LeaderFallbackResolverTests(AclFixture acl) : IClassFixture<
         // The resolver asks whether it is behind between its first and its second lookup.
         ValueTask<TokenAuthority> CatchUp()
         {
-            store.Revert(leader.Store.Capture());
+            store.Replace(leader.Store.Capture());
             return new(TokenAuthority.Leader);
         }
     }
@@ -54,7 +54,7 @@ public sealed class LeaderFallbackResolverTests(AclFixture acl) : IClassFixture<
     {
         ResolvedToken found = await ResolveOnFollowerAsync((query, store, _) =>
         {
-            if (query == 2) store.Revert(acl.Server.Store.Capture());
+            if (query == 2) store.Replace(acl.Server.Store.Capture());
             return LeaderReply;
         });
 
@@ -84,9 +84,9 @@ public sealed class LeaderFallbackResolverTests(AclFixture acl) : IClassFixture<
         var store = new StateStore(new WatchHub(leader.Store.Watches.Timers), time);
         var stored = new LocalTokenResolver(leader.Config, store, static () => "", time, NullLogger.Instance);
         IStateCapture empty = store.Capture();
-        store.Revert(leader.Store.Capture());
+        store.Replace(leader.Store.Capture());
         Assert.Null(stored.Resolve(AclFixture.Secret).Error);
-        store.Revert(empty);
+        store.Replace(empty);
 
         int queries = 0;
         var resolver = new LeaderFallbackResolver(

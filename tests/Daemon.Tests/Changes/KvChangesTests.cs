@@ -125,7 +125,7 @@ public sealed class KvChangesTests : IAsyncLifetime
         IStateCapture earlier = _server.Store.Capture();
         await _server.PutAsync("/v1/kv/a/1", "y");
         Task<RpcResult<KvChangeSet>> waiting = CallAsync(Request("a/", 3));
-        _server.Store.Revert(earlier);
+        _server.Store.Replace(earlier);
         _server.Raft.LastIndex++;
         await _server.PutAsync("/v1/kv/b", "z");
         Assert.Equal("resync a/1=x", Format(await waiting));

@@ -44,7 +44,7 @@ public sealed class SubscriptionPropertyTests
             IStateCapture? earlier = step % 1000 == 700 ? store.Capture() : null;
             LogEntry[] batch = [.. Enumerable.Range(0, random.Next(1, 4)).Select(_ => new LogEntry(++index, 1, EntryType.Command, Change(random)))];
             store.Apply(batch, new object?[batch.Length]);
-            if (earlier is not null) store.Revert(earlier);
+            if (earlier is not null) store.Replace(earlier);
             if (step % 50 == 0) await Task.Delay(1);
         }
 

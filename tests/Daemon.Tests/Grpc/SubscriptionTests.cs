@@ -106,7 +106,7 @@ public sealed class SubscriptionTests : IAsyncLifetime
         using Subscriber asleep = _port.Subscribe("web");
         await asleep.ReadAsync(2);
         await RegisterAsync("w2");
-        _server.Store.Revert(earlier);
+        _server.Store.Replace(earlier);
         Assert.Equal(Aborted, await asleep.StatusAsync());
         using Subscriber next = _port.Subscribe("web");
         Assert.Equal($"+n1/w1@{Index} EndOfSnapshot@{Index}", await next.ReadAsync(2));

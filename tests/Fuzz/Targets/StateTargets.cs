@@ -27,7 +27,7 @@ internal static class StateTargets
     public static void ApplyCommands(byte[] input)
     {
         StateStore store = CreateStore();
-        store.Revert(MeshState.Value);
+        store.Replace(MeshState.Value);
         ulong index = 1_000_000;
         try
         {

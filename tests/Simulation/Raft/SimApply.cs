@@ -40,14 +40,14 @@ internal sealed class SimApply(SimServer server, SimCluster cluster, SimMachine 
     {
         EarlierState before = new(machine.Capture(), AppliedIndex, MachineIndex, MachineTerm, Configuration);
         using MemoryStream stream = new(state);
-        machine.Restore(stream);
+        machine.Replace(machine.Read(stream));
         SetPosition(index, term, configuration);
         return before;
     }
 
     public void Revert(EarlierState before)
     {
-        machine.Revert(before.State);
+        machine.Replace(before.State);
         (AppliedIndex, MachineIndex, MachineTerm, Configuration) =
             (before.AppliedIndex, before.MachineIndex, before.MachineTerm, before.Configuration);
     }

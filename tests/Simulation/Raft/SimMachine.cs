@@ -33,20 +33,20 @@ internal sealed class SimMachine : IStateMachine
         return state;
     }
 
-    public void Restore(Stream state)
+    public IStateCapture Capture() => new SavedState(Save());
+
+    public IStateCapture Read(Stream state)
     {
         byte[] saved = new byte[8 * (Registers + 1)];
         state.ReadExactly(saved);
-        State = BinaryPrimitives.ReadUInt64LittleEndian(saved);
-        for (int i = 0; i < Registers; i++) _values[i] = BinaryPrimitives.ReadUInt64LittleEndian(saved.AsSpan(8 * (i + 1)));
+        return new SavedState(saved);
     }
 
-    public IStateCapture Capture() => new SavedState(Save());
-
-    public void Revert(IStateCapture capture)
+    public void Replace(IStateCapture capture)
     {
-        using MemoryStream stream = new(((SavedState)capture).State);
-        Restore(stream);
+        byte[] saved = ((SavedState)capture).State;
+        State = BinaryPrimitives.ReadUInt64LittleEndian(saved);
+        for (int i = 0; i < Registers; i++) _values[i] = BinaryPrimitives.ReadUInt64LittleEndian(saved.AsSpan(8 * (i + 1)));
     }
 
     private bool Apply(LogEntry entry)

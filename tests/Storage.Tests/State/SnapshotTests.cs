@@ -55,7 +55,7 @@ public sealed class SnapshotTests : IDisposable
         other.Kv(KvsOp.Set, "other", "1");
         _fixture.Store.Restore(new MemoryStream(other.Snapshot()));
         Assert.NotNull(_fixture.Get("other"));
-        _fixture.Store.Revert(earlier);
+        _fixture.Store.Replace(earlier);
         Assert.Null(_fixture.Get("other"));
         Assert.Equal(before, _fixture.Snapshot());
         _fixture.Kv(KvsOp.Set, "goes-on", "1");

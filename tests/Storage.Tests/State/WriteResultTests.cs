@@ -248,7 +248,7 @@ public sealed class WriteResultTests : IDisposable
         for (ulong n = Burst + 1; n <= Burst + 100; n++) Write(Id(n), Minute);
         Assert.Equal((false, true, true), (IsRetained(Id(Burst - 1)), IsRetained(Id(Burst)), IsRetained(Id(Burst + 1))));
 
-        _fixture.Store.Revert(capture);
+        _fixture.Store.Replace(capture);
         Assert.Equal((true, false), (IsRetained(Id(1)), IsRetained(Id(Burst + 1))));
         Assert.True(before.AsSpan().SequenceEqual(_fixture.Snapshot()));
     }

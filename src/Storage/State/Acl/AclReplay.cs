@@ -17,7 +17,7 @@ public static class AclReplay
         ArgumentNullException.ThrowIfNull(scratch);
         ArgumentNullException.ThrowIfNull(store);
         ArgumentNullException.ThrowIfNull(log);
-        scratch.Revert(store.CapturePublished(out ulong applied));
+        scratch.Replace(store.CapturePublished(out ulong applied));
         // If applied entries ran again, a token would be created again, while its deletion would be skipped as a retry.
         first = Math.Max(first, applied + 1);
         var batch = new LogEntry[BatchSize];
