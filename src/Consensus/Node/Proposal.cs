@@ -28,6 +28,9 @@ internal sealed class Proposal(ProposalPool pool) : LoopItem, IValueTaskSource<P
     /// <inheritdoc cref="ProposedEntry.Change"/>
     public ConfigurationChange? Change => _entry.Change;
 
+    /// <inheritdoc cref="ProposedEntry.RestoreCount"/>
+    public int RestoreCount => _entry.RestoreCount;
+
     /// <summary>Index of the proposal's entry (the last entry if chunked), once appended.</summary>
     public ulong Index { get; set; }
 

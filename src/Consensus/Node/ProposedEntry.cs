@@ -11,4 +11,7 @@ internal readonly record struct ProposedEntry(EntryType Type, CancellationToken 
 
     /// <summary>A membership change, else null.</summary>
     public ConfigurationChange? Change { get; init; }
+
+    /// <summary>For a command, <see cref="RaftLoop.RestoreCount"/> when it was proposed.</summary>
+    public int RestoreCount { get; init; }
 }

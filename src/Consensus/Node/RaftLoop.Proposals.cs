@@ -23,6 +23,13 @@ internal sealed partial class RaftLoop
     /// <summary>Appends or rejects a proposal. Returns false if the proposal must wait.</summary>
     private bool TryAppend(Proposal proposal)
     {
+        // The command may be based on the state that was replaced or rolled back, and delete what the other one needs.
+        if (proposal.Type == EntryType.Command && proposal.RestoreCount != _restoreCount)
+        {
+            Finish(proposal, RaftErrors.SnapshotRestored);
+            return true;
+        }
+
         TimeSpan now = _clock();
         ulong index = 0;
         if (proposal.Change is { } change)

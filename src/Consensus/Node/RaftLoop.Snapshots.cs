@@ -7,6 +7,10 @@ internal sealed partial class RaftLoop
 {
     private BeginRestoreItem? _restore;
     private bool _restoring;
+    private volatile int _restoreCount;
+
+    /// <summary>The number of user restores that have replaced the state, even if they were rolled back. Thread safe.</summary>
+    public int RestoreCount => _restoreCount;
 
     void IRaftInbox.OnSnapshot(InstallSnapshotRequest request, Stream state, IRaftReply reply) =>
         Post(new SnapshotItem(request, state, reply));
@@ -71,20 +75,9 @@ internal sealed partial class RaftLoop
         }
 
         if (item.Restored) _core.OnSnapshotRestored(item.Position.Index, item.Position.Term);
-        if (item.HasReplacedState) FailParkedCommands();
+        if (item.HasReplacedState) _restoreCount++;
         EndHold();
         item.Complete(true);
-    }
-
-    /// <summary>These commands may be based on the state that was replaced or rolled back, and delete what the other one needs.</summary>
-    private void FailParkedCommands()
-    {
-        for (int left = _parked.Count; left > 0; left--)
-        {
-            Proposal proposal = _parked.Dequeue();
-            if (proposal.Type == EntryType.Command) Finish(proposal, RaftErrors.SnapshotRestored);
-            else _parked.Enqueue(proposal);
-        }
     }
 
     /// <summary>Fails a restore that has no position yet, on leadership loss or shutdown.</summary>

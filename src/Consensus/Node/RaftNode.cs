@@ -203,11 +203,12 @@ public sealed class RaftNode : IConsensus, IAsyncDisposable
     /// <inheritdoc/>
     public ValueTask<ProposalResult> ProposeAsync(ReadOnlyMemory<byte> command, CancellationToken cancellation = default)
     {
+        int restoreCount = _loop?.RestoreCount ?? 0;
         _metrics.Apply.Record(1);
         bool isSplit = Chunking.IsNeeded(command.Span);
         if (Chunking.FindError(command.Length, isSplit) is { } error) return new(new ProposalResult(0, null, error));
         Chunk[]? chunks = isSplit ? Chunking.Split(command, (ulong)Random.Shared.NextInt64()) : null;
-        return EnqueueAsync(new(EntryType.Command, cancellation) { Data = command, Chunks = chunks });
+        return EnqueueAsync(new(EntryType.Command, cancellation) { Data = command, Chunks = chunks, RestoreCount = restoreCount });
     }
 
     /// <inheritdoc/>

@@ -107,6 +107,22 @@ public class SnapshotTests
         Assert.Equal(["restored", "later"], server.Machine.Applied);
     }
 
+    [Fact]
+    public async Task Write_that_waits_for_capacity_during_a_restore_fails()
+    {
+        await using SingleServer server = await SingleServer.StartAsync(configure: static o => o with { MaxPendingProposals = 1 });
+        server.Log.HoldSyncs();
+        Task<ProposalResult> pending = server.ProposeAsync("pending");
+        Task<string?> restore = RestoreAsync(server, 1, "restored");
+        await pending;
+        Task<ProposalResult> parked = server.ProposeAsync("parked"), waiting = server.ProposeAsync("waiting");
+        server.Log.ReleaseSyncs();
+        Assert.Null(await restore);
+        Assert.All(await Task.WhenAll(parked, waiting), static result => Assert.Equal(RaftErrors.SnapshotRestored, result.Error));
+        Assert.Null((await server.ProposeAsync("later")).Error);
+        Assert.Equal(["restored", "later"], server.Machine.Applied);
+    }
+
     [Theory]
     [InlineData("!damaged", null)]
     [InlineData("new", RaftErrors.SnapshotRestored)]
