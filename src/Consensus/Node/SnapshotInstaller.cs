@@ -56,7 +56,7 @@ internal sealed class SnapshotInstaller(
         }
         catch (Exception e)
         {
-            // After any error the old state has been restored, and the leader may retry.
+            // The old state has been restored, and the leader may retry, unless the failure has stopped this server.
             error = FileErrorText.Describe(e);
             Log.InstallFailed(logger, error);
         }

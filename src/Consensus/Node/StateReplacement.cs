@@ -23,7 +23,7 @@ internal sealed class StateReplacement(ApplyLoop apply, ISnapshotStore store, Sn
     /// <summary>True if the new state has been visible, even if it was then rolled back.</summary>
     public bool HasReplacedState { get; private set; }
 
-    /// <summary>Restores and stores the snapshot. On an exception, all changes are rolled back.</summary>
+    /// <summary>Restores and stores the snapshot. On an exception, all changes are rolled back, or the server stops.</summary>
     /// <param name="mayStore">Called to confirm before the snapshot is committed to the store.</param>
     /// <returns>False if <c>mayStore</c> declined, in which case the old state has been restored.</returns>
     public async Task<bool> RunAsync(Stream state, Func<ValueTask<bool>>? mayStore, CancellationToken cancellation)
