@@ -18,6 +18,7 @@ public interface ILogStore : IDisposable
     /// <summary>
     /// Adds consecutive entries to the current batch. An index at or below <see cref="LastIndex"/> replaces that entry and
     /// removes everything after it. A gap is allowed only directly after a restore (see <see cref="Reset"/>).
+    /// A failure, such as for lack of memory, discards the whole batch, as in <see cref="Sync"/>.
     /// </summary>
     void Append(ReadOnlySpan<LogEntry> entries);
 

@@ -30,10 +30,15 @@ internal sealed class EntryTable
         if (Count > 0 && index > Last + 1) return false;
         RemoveFrom(index);
         if (Count == 0) First = index;
-        if (Count == _ring.Length) Grow();
+        EnsureCapacity(Count + 1);
         Count++;
         _ring[Slot(index)] = location;
         return true;
+    }
+
+    public void EnsureCapacity(int count)
+    {
+        while (count > _ring.Length) Grow();
     }
 
     /// <summary>Removes an entry and everything after it.</summary>

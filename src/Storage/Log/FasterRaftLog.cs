@@ -140,13 +140,21 @@ public sealed class FasterRaftLog : ILogStore
 
     public void Append(ReadOnlySpan<LogEntry> entries)
     {
-        foreach (var entry in entries)
+        try
         {
-            if (entry.Index == 0 || (_pending.Last != 0 && entry.Index > _pending.Last + 1))
-                throw new ArgumentException($"entry {entry.Index} cannot follow entry {_pending.Last}", nameof(entries));
-            var offset = _buffer.WrittenCount;
-            var length = LogRecord.WriteEntry(_buffer, entry);
-            lock (_gate) _pending.Add(entry, offset, length);
+            foreach (var entry in entries)
+            {
+                if (entry.Index == 0 || (_pending.Last != 0 && entry.Index > _pending.Last + 1))
+                    throw new ArgumentException($"entry {entry.Index} cannot follow entry {_pending.Last}", nameof(entries));
+                var offset = _buffer.WrittenCount;
+                var length = LogRecord.WriteEntry(_buffer, entry);
+                lock (_gate) _pending.Add(entry, offset, length);
+            }
+        }
+        catch
+        {
+            DiscardBatch();
+            throw;
         }
     }
 
@@ -180,16 +188,13 @@ public sealed class FasterRaftLog : ILogStore
         long batch;
         try
         {
+            // Once the batch is durable, publishing it must not fail for lack of memory.
+            lock (_gate) _durable.EnsureCapacity(_pending.Count);
             batch = _writer.Write(_buffer.WrittenMemory);
         }
         catch
         {
-            lock (_gate)
-            {
-                _pending.Discard();
-                _hardState = _durableHardState;
-            }
-            EndBatch();
+            DiscardBatch();
             throw;
         }
         lock (_gate)
@@ -309,6 +314,16 @@ public sealed class FasterRaftLog : ILogStore
             // The entries are still removed; their space is reclaimed at the next truncation.
             StorageLog.CannotGiveSpaceBack(_logger, failure);
         }
+    }
+
+    private void DiscardBatch()
+    {
+        lock (_gate)
+        {
+            _pending.Discard();
+            _hardState = _durableHardState;
+        }
+        EndBatch();
     }
 
     private void EndBatch()

@@ -24,6 +24,9 @@ internal sealed class PendingBatch
     /// <summary>The last index; 0 when empty.</summary>
     public ulong Last => _added.Count > 0 ? _added[^1].Entry.Index : KeepsAny ? _retainedLast : 0;
 
+    /// <summary>The number of retained and new entries.</summary>
+    public int Count => First == 0 ? 0 : (int)(Last - First + 1);
+
     private bool KeepsAny => _retainedFirst != 0;
 
     /// <summary>Returns whether the batch retains the durable entry at this index.</summary>

@@ -60,6 +60,21 @@ public sealed class FasterRaftLogFailureTests : IDisposable
     }
 
     [Fact]
+    public void Failed_append_discards_the_whole_batch()
+    {
+        using (var log = Open(_directory.Path))
+        {
+            log.AppendAndSync(Entry(1), Entry(2), Entry(3));
+            log.SetHardState(new HardState(2, 2, "b:1"));
+            Assert.Throws<ArgumentException>(() => log.Append([Entry(2, term: 2), Entry(9, term: 2)]));
+            Assert.Equal(0ul, log.HardState.Term);
+            log.AppendAndSync(Entry(4));
+        }
+        using var reopened = Open(_directory.Path);
+        AssertHolds(reopened, Entry(1), Entry(2), Entry(3), Entry(4));
+    }
+
+    [Fact]
     public void Batch_that_could_not_be_erased_is_erased_at_closing()
     {
         var io = new FaultyIo();
