@@ -1,3 +1,5 @@
+using System.Buffers;
+
 namespace Consul.Fast.Storage.Log;
 
 /// <summary>The tail of the log: where the next batch is written and the frame it chains to.</summary>
@@ -31,7 +33,7 @@ internal sealed class BatchWriter : IDisposable
     /// <summary>Writes and syncs a batch. On failure, the log's tail is unchanged.</summary>
     /// <returns>Address of the batch.</returns>
     /// <exception cref="IOException">The batch is not durable.</exception>
-    public long Write(ReadOnlyMemory<byte> payload)
+    public long Write(ReadOnlySequence<byte> payload)
     {
         try
         {

@@ -1,4 +1,3 @@
-using System.Buffers;
 using Consul.Fast.Consensus;
 using Consul.Fast.Net;
 using Consul.Fast.Storage.Snapshots;
@@ -22,9 +21,6 @@ public sealed class FasterRaftLog : ILogStore
     /// <summary>A multi-entry read stops after this many bytes.</summary>
     private const long ReadMax = 4 << 20;
 
-    /// <summary>A batch buffer that grows beyond this size is not reused.</summary>
-    private const int RetainedBufferMax = 4 << 20;
-
     private readonly Lock _gate = new();
     private readonly SegmentFiles _files;
     private readonly LogGeometry _geometry;
@@ -34,7 +30,7 @@ public sealed class FasterRaftLog : ILogStore
     private readonly PendingBatch _pending;
     private readonly EntryReader _reader;
     private readonly ILogger _logger;
-    private ArrayBufferWriter<byte> _buffer = new(64 << 10);
+    private readonly BatchBuffer _buffer = new();
     private HardState _durableHardState;
     private HardState _hardState;
     private bool _givesSpaceBack;
@@ -190,7 +186,7 @@ public sealed class FasterRaftLog : ILogStore
         {
             // Once the batch is durable, publishing it must not fail for lack of memory.
             lock (_gate) _durable.EnsureCapacity(_pending.Count);
-            batch = _writer.Write(_buffer.WrittenMemory);
+            batch = _writer.Write(_buffer.Written);
         }
         catch
         {
@@ -329,7 +325,6 @@ public sealed class FasterRaftLog : ILogStore
     private void EndBatch()
     {
         _givesSpaceBack = false;
-        if (_buffer.Capacity > RetainedBufferMax) _buffer = new ArrayBufferWriter<byte>(64 << 10);
-        else _buffer.ResetWrittenCount();
+        _buffer.Clear();
     }
 }

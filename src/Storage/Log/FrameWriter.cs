@@ -1,3 +1,4 @@
+using System.Buffers;
 using FASTER.core;
 
 namespace Consul.Fast.Storage.Log;
@@ -50,7 +51,7 @@ internal sealed class FrameWriter : IDisposable
     /// <summary>Writes a batch. After a failure, every call returns the same error.</summary>
     /// <param name="payload">At least five bytes: FASTER would place a smaller frame in the gap at the end of a page.</param>
     /// <returns>Null on success, otherwise the error of the files.</returns>
-    public Exception? Write(ulong batch, ReadOnlyMemory<byte> payload)
+    public Exception? Write(ulong batch, ReadOnlySequence<byte> payload)
     {
         if (_device.Failure is { } earlier) return earlier;
         var link = Enqueue(batch, payload);
@@ -72,19 +73,20 @@ internal sealed class FrameWriter : IDisposable
     }
 
     /// <returns>The checksum of the last frame.</returns>
-    private uint Enqueue(ulong batch, ReadOnlyMemory<byte> payload)
+    private uint Enqueue(ulong batch, ReadOnlySequence<byte> payload)
     {
         var link = Tail.Link;
         var address = _geometry.NextFrame(Tail.Address);
         for (var part = 0; payload.Length > 0; part++)
         {
-            var piece = payload[..Math.Min(payload.Length, _geometry.Capacity(address))];
-            payload = payload[piece.Length..];
-            var frame = LogFrame.Seal(_salt, link, batch, part, payload.Length == 0, piece.Span);
+            var length = (int)Math.Min(payload.Length, _geometry.Capacity(address));
+            var piece = payload.Slice(0, length);
+            payload = payload.Slice(piece.End);
+            var frame = LogFrame.Seal(_salt, link, batch, part, payload.Length == 0, piece);
             var placed = _log.Enqueue(new FrameEntry(frame, piece));
             if (placed != address) throw new InvalidOperationException($"FASTER placed a frame at {placed}, expected {address}");
             link = frame.Crc;
-            address = LogGeometry.FrameEnd(address, piece.Length);
+            address = LogGeometry.FrameEnd(address, length);
         }
         return link;
     }

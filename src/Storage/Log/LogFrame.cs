@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using Consul.Fast.Net.Buffers;
 using FASTER.core;
@@ -22,10 +23,17 @@ internal readonly record struct LogFrame(uint Crc, uint Link, ulong Batch, int P
     /// <summary>Creates the checksummed header for <paramref name="payload"/>.</summary>
     public static LogFrame Seal(uint salt, uint link, ulong batch, int part, bool last, ReadOnlySpan<byte> payload)
     {
-        Span<byte> header = stackalloc byte[HeaderSize];
         var frame = new LogFrame(0, link, batch, part, last);
-        frame.WriteTo(header);
-        return frame with { Crc = Checksum(salt, header, payload) };
+        return frame with { Crc = Crc32C.Compute(payload, frame.ChecksumHeader(salt, payload.Length)) };
+    }
+
+    /// <summary>Creates the checksummed header for a payload in several blocks.</summary>
+    public static LogFrame Seal(uint salt, uint link, ulong batch, int part, bool last, in ReadOnlySequence<byte> payload)
+    {
+        var frame = new LogFrame(0, link, batch, part, last);
+        var crc = frame.ChecksumHeader(salt, (int)payload.Length);
+        foreach (var block in payload) crc = Crc32C.Compute(block.Span, crc);
+        return frame with { Crc = crc };
     }
 
     /// <summary>Reads and verifies a frame. Returns false if the bytes are not a valid frame.</summary>
@@ -34,7 +42,7 @@ internal readonly record struct LogFrame(uint Crc, uint Link, ulong Batch, int P
         frame = default;
         if (source.Length <= HeaderSize) return false;
         frame = ReadHeader(source);
-        return frame.Crc == Checksum(salt, source[..HeaderSize], source[HeaderSize..]);
+        return frame.Crc == Crc32C.Compute(source[HeaderSize..], frame.ChecksumHeader(salt, source.Length - HeaderSize));
     }
 
     /// <summary>Reads a header without verifying it.</summary>
@@ -57,18 +65,23 @@ internal readonly record struct LogFrame(uint Crc, uint Link, ulong Batch, int P
         BinaryPrimitives.WriteUInt32LittleEndian(header[16..], (uint)Part | (IsLast ? LastBit : 0));
     }
 
-    private static uint Checksum(uint salt, ReadOnlySpan<byte> header, ReadOnlySpan<byte> payload) =>
-        Crc32C.Compute(payload, Crc32C.Compute(header[sizeof(uint)..HeaderSize], salt ^ (uint)payload.Length));
+    /// <summary>Returns the checksum up to the payload.</summary>
+    private uint ChecksumHeader(uint salt, int payloadLength)
+    {
+        Span<byte> header = stackalloc byte[HeaderSize];
+        WriteTo(header);
+        return Crc32C.Compute(header[sizeof(uint)..], salt ^ (uint)payloadLength);
+    }
 }
 
 /// <summary>Writes a frame straight into FASTER's page.</summary>
-internal readonly struct FrameEntry(LogFrame frame, ReadOnlyMemory<byte> payload) : ILogEnqueueEntry
+internal readonly struct FrameEntry(LogFrame frame, ReadOnlySequence<byte> payload) : ILogEnqueueEntry
 {
-    public int SerializedLength => LogFrame.HeaderSize + payload.Length;
+    public int SerializedLength => LogFrame.HeaderSize + (int)payload.Length;
 
     public void SerializeTo(Span<byte> dest)
     {
         frame.WriteTo(dest);
-        payload.Span.CopyTo(dest[LogFrame.HeaderSize..]);
+        payload.CopyTo(dest[LogFrame.HeaderSize..]);
     }
 }

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using System.Runtime.ExceptionServices;
 using Consul.Fast.Net;
@@ -68,7 +69,7 @@ internal sealed class FasterBlockWriter : BlockWriter, ILogFiles
 
     private void WriteBatch(ulong batch, ReadOnlyMemory<byte> payload)
     {
-        if (_frames.Write(batch, payload) is { } failure) ExceptionDispatchInfo.Throw(failure);
+        if (_frames.Write(batch, new ReadOnlySequence<byte>(payload)) is { } failure) ExceptionDispatchInfo.Throw(failure);
     }
 }
 

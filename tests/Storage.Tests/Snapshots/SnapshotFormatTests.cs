@@ -112,8 +112,8 @@ public sealed class SnapshotFormatTests : IDisposable
         var tail = new LogTail(LogGeometry.FirstAddress, 0, 0);
         using var frames = new FrameWriter(files, new LogGeometry(LogFixture.PageSize), LogFixture.PageSize, salt: 0, tail);
 
-        Assert.Same(files.Error, frames.Write(1, new byte[size]));
-        Assert.Same(files.Error, frames.Write(1, new byte[size]));
+        Assert.Same(files.Error, frames.Write(1, new(new byte[size])));
+        Assert.Same(files.Error, frames.Write(1, new(new byte[size])));
         Assert.Equal((1, tail), (files.Writes, frames.Tail));
     }
 
