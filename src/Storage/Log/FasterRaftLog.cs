@@ -172,8 +172,16 @@ public sealed class FasterRaftLog : ILogStore
 
     public void Reset()
     {
-        LogRecord.WriteHardState(_buffer, _hardState);
-        LogRecord.WriteReset(_buffer);
+        try
+        {
+            LogRecord.WriteHardState(_buffer, _hardState);
+            LogRecord.WriteReset(_buffer);
+        }
+        catch
+        {
+            DiscardBatch();
+            throw;
+        }
         _givesSpaceBack = true;
         lock (_gate) _pending.Clear();
     }
