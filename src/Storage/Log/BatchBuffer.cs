@@ -9,9 +9,10 @@ namespace Consul.Fast.Storage.Log;
 internal sealed class BatchBuffer : IBufferWriter<byte>
 {
     private const int FirstBlockSize = 64 << 10;
+    private const int BlockSizeMin = 256 << 10;
 
-    /// <summary>A larger record gets a block of its own size.</summary>
-    private const int BlockSize = 256 << 10;
+    /// <summary>Added to a large request, which is the worst case of a compression, so that compressed records share a block.</summary>
+    private const int SpareBytes = 64 << 10;
 
     /// <summary>The maximum total size of the blocks that are kept for the next batch.</summary>
     private const int RetainedBytesMax = 4 << 20;
@@ -28,7 +29,7 @@ internal sealed class BatchBuffer : IBufferWriter<byte>
 
     public Memory<byte> GetMemory(int sizeHint = 0)
     {
-        if (Current.Free.Length < Math.Max(sizeHint, 1)) StartBlock(Math.Max(sizeHint, BlockSize));
+        if (Current.Free.Length < Math.Max(sizeHint, 1)) StartBlock(Math.Max(sizeHint + SpareBytes, BlockSizeMin));
         return Current.Free;
     }
 

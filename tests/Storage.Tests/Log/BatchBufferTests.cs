@@ -33,12 +33,14 @@ public sealed class BatchBufferTests
     }
 
     [Theory]
-    [InlineData(18, 10 << 20)]
-    [InlineData(6, 100_000)]
-    public void Repeated_batch_of_large_entries_allocates_at_most_its_own_size(int count, long allocatedMax)
+    [InlineData(18, false, 9_000_000)]
+    [InlineData(6, false, 100_000)]
+    [InlineData(18, true, 100_000)]
+    public void Repeated_batch_of_large_entries_allocates_at_most_its_own_size(int count, bool compresses, long allocatedMax)
     {
         using var directory = new TemporaryDirectory();
         LogEntry[] entries = [.. Enumerable.Range(1, count).Select(static i => Entry((ulong)i, size: 500_000))];
+        if (compresses) entries = [.. entries.Select(static entry => entry with { Data = new byte[entry.Data.Length] })];
         using (var log = FasterRaftLog.Open(directory.Path))
         {
             log.AppendAndSync(entries);
