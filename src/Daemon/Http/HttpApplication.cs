@@ -105,6 +105,11 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
             await exchange.CompleteAsync();
             Report(exchange, start);
         }
+        catch (IOException overflow) when (overflow.InnerException is OverflowException && exchange.ContentLength is null)
+        {
+            // Kestrel reports every other invalid chunk size as a bad request.
+            throw new BadHttpRequestException(overflow.Message, overflow);
+        }
         catch (Exception exception) when (exception is not BadHttpRequestException)
         {
             await FailAsync(exchange, exception);

@@ -78,6 +78,19 @@ public sealed class BodyLimitTests : IAsyncLifetime
         Assert.Equal((200, "3"), await ReadResponseAsync(socket));
     }
 
+    [Theory]
+    [InlineData("xyz")]
+    [InlineData("aaaaaaaa")]
+    [InlineData("aaaaaaaaaaaaaaaaaaaaaaaa")]
+    public async Task Invalid_chunk_size_is_a_bad_request(string size)
+    {
+        using Socket socket = await _server.ConnectAsync();
+        await SendHeadAsync(socket, "/v1/small", 0, chunked: true);
+        await socket.SendAsync(Encoding.ASCII.GetBytes($"2\r\nok\r\n{size}\r\n"));
+        using var response = new StreamReader(new NetworkStream(socket));
+        Assert.Equal("HTTP/1.1 400 Bad Request", await response.ReadLineAsync().WaitAsync(Until.Deadline));
+    }
+
     private static async ValueTask CountAsync(HttpExchange exchange, BodyLimit limit)
     {
         ReadOnlyMemory<byte> body = await exchange.ReadBodyAsync(limit);
