@@ -11,6 +11,7 @@ public sealed class DataFormatTests
     [PeerTheory(EarlierVersion.Name)]
     [Trait("Suite", "Release")]
     [InlineData("76ed4ae1")]
+    [InlineData("caab3c41")]
     public Task Older_release_with_the_same_format_opens_a_new_directory_and_its_snapshots(string release) =>
         Newest_release_opens_a_new_directory_and_its_snapshots(release);
 

@@ -9,7 +9,7 @@ namespace Consul.Fast.Interop.Tests;
 public sealed class UpgradeTests
 {
     /// <summary>The last commit in <c>.ci/releases.txt</c>.</summary>
-    internal const string NewestRelease = "caab3c41";
+    internal const string NewestRelease = "a1effc89";
 
     /// <summary>The highest state level of <see cref="NewestRelease"/>.</summary>
     internal const int NewestLevel = 5;
@@ -31,6 +31,7 @@ public sealed class UpgradeTests
     [InlineData("318918bd", 3)]
     [InlineData("c8cdda15", 4)]
     [InlineData("76ed4ae1", 5)]
+    [InlineData("caab3c41", 5)]
     public Task Older_releases_upgrade_in_the_same_way(string release, int level) =>
         Rolling_upgrade_loses_no_acknowledged_writes_and_can_be_rolled_back(release, level);
 

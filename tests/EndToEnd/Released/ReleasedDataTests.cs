@@ -14,6 +14,7 @@ public sealed class ReleasedDataTests
         "c8cdda15/level0", "c8cdda15/level1", "c8cdda15/level2", "c8cdda15/level3", ReleasedData.Level4,
         "76ed4ae1/level0", "76ed4ae1/level1", "76ed4ae1/level2", "76ed4ae1/level3", "76ed4ae1/level4", ReleasedData.Level5,
         "caab3c41/level0", "caab3c41/level1", "caab3c41/level2", "caab3c41/level3", "caab3c41/level4", "caab3c41",
+        "a1effc89/level0", "a1effc89/level1", "a1effc89/level2", "a1effc89/level3", "a1effc89/level4", "a1effc89",
     ];
 
     public static TheoryData<string> WithAcls => [.. s_withAcls];

@@ -13,6 +13,7 @@ public sealed class ReleasedHostTests
     [InlineData("c8cdda15")]
     [InlineData("76ed4ae1")]
     [InlineData("caab3c41")]
+    [InlineData("a1effc89")]
     public async Task Client_restores_its_check_results_and_finds_its_last_server(string archive)
     {
         using IDisposable claim = await StoredAddresses.ClaimAsync("restart");
@@ -35,6 +36,7 @@ public sealed class ReleasedHostTests
     [Trait("LinuxOnly", "needs /proc")]
     [InlineData("76ed4ae1")]
     [InlineData("caab3c41")]
+    [InlineData("a1effc89")]
     public async Task Client_that_stopped_for_a_restart_rejoins_without_leaving(string archive)
     {
         using IDisposable claim = await StoredAddresses.ClaimAsync("deferred");
@@ -59,6 +61,7 @@ public sealed class ReleasedHostTests
     [InlineData("c8cdda15", false)]
     [InlineData("76ed4ae1", true)]
     [InlineData("caab3c41", true)]
+    [InlineData("a1effc89", true)]
     public async Task Cluster_from_init_runs_with_its_rotated_credentials_and_can_be_changed(string archive, bool hasStaleDns)
     {
         using IDisposable claim = await StoredAddresses.ClaimAsync("init");

@@ -14,6 +14,8 @@ public sealed class ReleasedLayoutTests
     [InlineData("76ed4ae1", "pages", 1)]
     [InlineData("caab3c41", "both", 2)]
     [InlineData("caab3c41", "pages", 1)]
+    [InlineData("a1effc89", "both", 2)]
+    [InlineData("a1effc89", "pages", 1)]
     public async Task Every_snapshot_is_readable_and_the_server_has_all_keys(string archive, string server, int snapshotCount)
     {
         var data = new ReleasedData($"{archive}/layouts");
@@ -32,6 +34,7 @@ public sealed class ReleasedLayoutTests
     [Theory]
     [InlineData("76ed4ae1")]
     [InlineData("caab3c41")]
+    [InlineData("a1effc89")]
     public async Task Server_has_all_keys_without_its_newer_snapshot(string archive)
     {
         var data = new ReleasedData($"{archive}/layouts");

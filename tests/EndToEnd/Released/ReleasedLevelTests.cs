@@ -56,6 +56,8 @@ public sealed class ReleasedLevelTests
     [InlineData(ReleasedData.Level5)]
     [InlineData("caab3c41/level1")]
     [InlineData("caab3c41")]
+    [InlineData("a1effc89/level1")]
+    [InlineData("a1effc89")]
     public async Task Level_1_state_still_works(string release)
     {
         var data = new ReleasedData(release);
@@ -88,6 +90,9 @@ public sealed class ReleasedLevelTests
     [InlineData("caab3c41/level2", "data", 2)]
     [InlineData("caab3c41", "data", 5)]
     [InlineData("caab3c41", "snapshot", 4)]
+    [InlineData("a1effc89/level2", "data", 2)]
+    [InlineData("a1effc89", "data", 5)]
+    [InlineData("a1effc89", "snapshot", 4)]
     public async Task Level_2_state_still_works(string release, string source, int level)
     {
         var data = new ReleasedData(release);
@@ -124,6 +129,10 @@ public sealed class ReleasedLevelTests
     [InlineData("caab3c41/level4", "data")]
     [InlineData("caab3c41", "data")]
     [InlineData("caab3c41", "snapshot")]
+    [InlineData("a1effc89/level3", "data")]
+    [InlineData("a1effc89/level4", "data")]
+    [InlineData("a1effc89", "data")]
+    [InlineData("a1effc89", "snapshot")]
     public async Task State_of_levels_3_and_4_still_works(string release, string source)
     {
         var data = new ReleasedData(release);
@@ -197,6 +206,7 @@ public sealed class ReleasedLevelTests
     [InlineData("c8cdda15/replication")]
     [InlineData("76ed4ae1/replication")]
     [InlineData("caab3c41/replication")]
+    [InlineData("a1effc89/replication")]
     public async Task Replication_continues_from_its_stored_position(string release)
     {
         var data = new ReleasedData(release);

@@ -17,6 +17,8 @@ public sealed class ReleasedPeeringTests
     [InlineData("76ed4ae1/peering/west")]
     [InlineData("caab3c41/peering/east")]
     [InlineData("caab3c41/peering/west")]
+    [InlineData("a1effc89/peering/east")]
+    [InlineData("a1effc89/peering/west")]
     public async Task Data_directory_gives_the_recorded_responses_while_the_peer_is_down(string release)
     {
         using IDisposable claim = await StoredAddresses.ClaimAsync("peering");
@@ -35,6 +37,9 @@ public sealed class ReleasedPeeringTests
     [InlineData("caab3c41", "data")]
     [InlineData("caab3c41", "snapshot")]
     [InlineData("caab3c41", "paused")]
+    [InlineData("a1effc89", "data")]
+    [InlineData("a1effc89", "snapshot")]
+    [InlineData("a1effc89", "paused")]
     public async Task Stored_peerings_carry_new_instances(string archive, string source)
     {
         using IDisposable claim = await StoredAddresses.ClaimAsync("peering");
