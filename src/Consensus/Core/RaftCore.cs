@@ -38,7 +38,10 @@ internal sealed partial class RaftCore
         // Everything in the snapshot is committed; later entries are not known to be.
         CommitIndex = state.SnapshotIndex;
         _handedOut = state.SnapshotIndex;
-        HasBeenListed = state.ListedIds.Contains(ServerId) || ConfigurationRules.Contains(Latest.Configuration, ServerId);
+        Addressees = new AddresseeRule(ServerId)
+        {
+            HasBeenListed = state.ListedIds.Contains(ServerId) || ConfigurationRules.Contains(Latest.Configuration, ServerId),
+        };
     }
 
     /// <summary>See <see cref="RaftCoreSettings.Epoch"/>. The driver updates it, because the wall clock can be set.</summary>
@@ -92,8 +95,8 @@ internal sealed partial class RaftCore
     /// <summary>True if this server is the only voter, so elections and leadership verification need no peers.</summary>
     public bool IsSoleVoter { get; private set; }
 
-    /// <summary>Whether a configuration that this server recovered, or has had since, lists it.</summary>
-    public bool HasBeenListed { get; private set; }
+    /// <summary>The rule that a driver applies before it passes a request to the core. Any thread may use it.</summary>
+    public AddresseeRule Addressees { get; }
 
     /// <summary>True while a write is pending or in flight.</summary>
     public bool HasWriteInFlight => _log.SettledWrite < _log.CurrentWrite;
@@ -353,7 +356,7 @@ internal sealed partial class RaftCore
 
     private void OnConfigurationChanged()
     {
-        HasBeenListed |= ConfigurationRules.Contains(Latest.Configuration, ServerId);
+        Addressees.HasBeenListed |= ConfigurationRules.Contains(Latest.Configuration, ServerId);
         IsSoleVoter = IsVoter(_settings.ServerId) && ConfigurationRules.CountVoters(Latest.Configuration) == 1;
     }
 

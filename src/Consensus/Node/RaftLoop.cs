@@ -36,12 +36,6 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
     private BootstrapItem? _bootstrap;
     private bool _isLeader;
 
-    /// <summary>A copy of <see cref="RaftCore.HasBeenListed"/> for the transport's threads.</summary>
-    private volatile bool _hasBeenListed;
-
-    /// <summary>See <see cref="AddresseeRule.Accepts"/>. Used only by the transport's threads.</summary>
-    private volatile string _predecessor = "";
-
     /// <param name="clock">Monotonic time since the node's epoch.</param>
     public RaftLoop(RaftLoopParts parts, RaftCore core, RaftOutput output, Func<TimeSpan> clock, string address)
     {
@@ -50,7 +44,6 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
         _output = output;
         _clock = clock;
         _address = address;
-        _hasBeenListed = core.HasBeenListed;
         _pending = new PendingProposals(_finished);
         _timer = new DeadlineTimer(this, parts.Time);
     }
@@ -63,15 +56,8 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
 
     ulong IRaftInbox.Term => _parts.StatusPublisher.Status.Term;
 
-    string? IRaftInbox.CheckAddressee(string addressee, bool isFromLeader)
-    {
-        (string own, bool hasBeenListed) = (_core.ServerId, _hasBeenListed);
-        if (!AddresseeRule.Accepts(own, hasBeenListed, _predecessor, addressee))
-            return $"this address now belongs to server {own}, not to {addressee}";
-        if (addressee == own && isFromLeader) _predecessor = "";
-        else if (addressee != own && addressee.Length > 0 && !hasBeenListed) _predecessor = addressee;
-        return null;
-    }
+    string? IRaftInbox.CheckAddressee(string addressee, bool isFromLeader) => _core.Addressees.TryAccept(addressee, isFromLeader)
+        ? null : $"this address now belongs to server {_core.ServerId}, not to {addressee}";
 
     void IRaftInbox.OnRequest(RaftRequest request, IRaftReply reply) => PostInline(new RequestItem(request, reply));
 
@@ -154,7 +140,6 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
     {
         TimeSpan now = _clock();
         _core.Epoch = _parts.Time.GetUtcNow().UtcDateTime - now;
-        _hasBeenListed = _core.HasBeenListed;
         VerifyArrived(now);
         // One flush can unblock more work: a committed configuration allows the next change to start.
         do

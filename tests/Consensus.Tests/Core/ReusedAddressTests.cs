@@ -32,8 +32,8 @@ public sealed class ReusedAddressTests
     {
         ClusterConfiguration configuration = new([.. Five.Servers, new RaftServer(Suffrage.NonVoter, "replica", "replica:8300")]);
         RaftCore core = new CoreFixture(CoreFixture.Holding(configuration, 1), server).Core;
-        Assert.Equal(isAccepted, AddresseeRule.Accepts(server, core.HasBeenListed, predecessor: "", addressee));
-        Assert.True(AddresseeRule.Accepts(server, new CoreFixture(id: server).Core.HasBeenListed, predecessor: "", addressee));
+        Assert.Equal(isAccepted, core.Addressees.TryAccept(addressee, isFromLeader: true));
+        Assert.True(new CoreFixture(id: server).Core.Addressees.TryAccept(addressee, isFromLeader: true));
     }
 
     [Theory]

@@ -8,6 +8,8 @@ internal sealed partial class Chaos
         SimShape shape = _cluster.Shape;
         if (shape.LosesDisks && (shape.ChangesMembers || shape.Restores || shape.ReusesAddresses))
             throw new NotSupportedException($"shape {shape}: d cannot be combined with m, r or a");
+        if (shape.WipesDisks && (shape.Spares > 0 || shape.IsMixed || shape.ChangesMembers || shape.Restores || shape.HasOlderPeers))
+            throw new NotSupportedException($"shape {shape}: w cannot be combined with spares, m, x, r or o");
         if (shape.ReusesAddresses && (shape.Spares > 0 || shape.IsMixed || shape.ChangesMembers))
             throw new NotSupportedException($"shape {shape}: a cannot be combined with spares, m or x");
         // With older peers, a server that moves during a term can be counted at both addresses, so all servers restart together.
@@ -24,6 +26,13 @@ internal sealed partial class Chaos
         {
             Add(8, () => LoseDisk(_cluster.Pick()));
             Add(8, () => WithLeader(LoseDisk));
+        }
+
+        if (shape.WipesDisks)
+        {
+            Add(6, () => Wipe(_cluster.Pick()));
+            Add(6, () => WithLeader(leader => WipeBesideLaggard(leader, _cluster.Pick())));
+            if (shape.ReusesAddresses) Add(8, () => WipeAndExchange(_cluster.Pick(), _cluster.Pick()));
         }
 
         if (shape.HasStoppingServers)
@@ -95,6 +104,35 @@ internal sealed partial class Chaos
             _diskLoss.TryReplace(server);
             server.Start();
         });
+    }
+
+    private void Wipe(SimServer server)
+    {
+        Restart(server);
+        _diskLoss.TryWipe(server);
+    }
+
+    /// <summary>Lets a server miss some entries. Then the leader stops for a long time, and other servers lose those entries.</summary>
+    private void WipeBesideLaggard(SimServer leader, SimServer laggard)
+    {
+        Crash(laggard, TimeSpan.FromSeconds(1));
+        _cluster.Time.After(TimeSpan.FromMilliseconds(900), () =>
+        {
+            if (_stopped) return;
+            Crash(leader, TimeSpan.FromSeconds(6));
+            foreach (SimServer server in _cluster.Servers.Where(server => server != leader && server != laggard && _random.Below(4) > 0))
+                Wipe(server);
+        });
+    }
+
+    /// <summary>Restarts two servers with empty disks, each at the address of the other.</summary>
+    private void WipeAndExchange(SimServer first, SimServer second)
+    {
+        (string firstAddress, string secondAddress) = (first.Address, second.Address);
+        Wipe(first);
+        Wipe(second);
+        first.MoveTo(secondAddress);
+        second.MoveTo(firstAddress);
     }
 
     /// <summary>Makes a server decline leadership. Some servers then restart, and the others hang in their shutdown.</summary>

@@ -26,6 +26,9 @@ internal sealed class CommitLedger(SimCluster cluster)
 
     public bool HasCommitOf(ulong term) => _termsWithCommits.Contains(term);
 
+    /// <summary>Returns true if the disk has every committed entry.</summary>
+    public bool IsHeldBy(SimDisk disk) => CommitIndex == 0 || disk.Holds(CommitIndex, _lines[^1].Term);
+
     /// <summary>Checks that a term is won at most once, and that the leader has every entry committed in earlier terms.</summary>
     public void OnLeader(SimServer server)
     {
@@ -201,13 +204,18 @@ internal sealed class CommitLedger(SimCluster cluster)
         {
             if (member.Suffrage != Suffrage.Voter) continue;
             voters++;
-            if (cluster.Find(member.Id)!.Disk.Holds(index, term)) holders++;
+            if (HasStored(cluster.Find(member.Id)!)) holders++;
         }
 
+        // A wiped server replies for its predecessor, even while no configuration lists it.
+        if (cluster.Shape is { WipesDisks: true, ReusesAddresses: true }) holders = cluster.Servers.Count(HasStored);
         if (holders < (voters / 2) + 1)
         {
             throw new InvariantException($"{server.Id} commits entry {index} of term {term}, on the disks of {holders} of {voters} voters");
         }
+
+        // The leader cannot know that a server has lost an entry since it acknowledged it.
+        bool HasStored(SimServer other) => other.Disk.Holds(index, term) || (cluster.Shape.WipesDisks && index <= other.Record.LostIndex);
     }
 
     private sealed class Line(ulong term, ulong committedIn)

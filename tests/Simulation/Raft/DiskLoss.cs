@@ -1,10 +1,11 @@
+using Consul.Fast.Consensus;
 using Consul.Fast.Net;
 
 namespace Consul.Fast.Simulation.Tests.Raft;
 
 /// <summary>
 /// Simulates disks that are lost, or that return to an earlier copy. Raft assumes that this never happens, so a disk is replaced only if
-/// the other voters know everything that its server has promised. Every invariant must then still hold.
+/// other voters know everything that its server has promised. Every invariant must then still hold.
 /// </summary>
 internal sealed class DiskLoss(SimCluster cluster, SeededRandom random)
 {
@@ -25,6 +26,20 @@ internal sealed class DiskLoss(SimCluster cluster, SeededRandom random)
             _ => _copies.FindLast(images => images[server.Number].HardState.Term < server.Disk.HardState.Term),
         };
         server.ReplaceDisk(copy?[server.Number] ?? DiskImage.Empty);
+    }
+
+    /// <summary>
+    /// Empties the disk of a server that is down, if one other server has its term and every committed entry. Does nothing while a running
+    /// server could still count on what this one forgets: a candidate on its vote, or a deposed leader on its ignorance of the later term.
+    /// </summary>
+    public void TryWipe(SimServer server)
+    {
+        ulong term = server.Disk.HardState.Term;
+        bool hasSurvivor = cluster.Servers.Any(other =>
+            other != server && other.Disk.HardState.Term >= term && cluster.Ledger.IsHeldBy(other.Disk));
+        bool isCountedOn = cluster.Servers.Any(other =>
+            other.IsUp && (other.Core.Role == RaftRole.Candidate || (other.IsLeader && other.Core.Term < term)));
+        if (hasSurvivor && !isCountedOn) server.Wipe();
     }
 
     /// <summary>

@@ -40,7 +40,7 @@ public class RaftSimulationTests
     private static IEnumerable<ulong> Seeds(SimShape shape)
     {
         if (Environment.GetEnvironmentVariable("RAFT_SEED") is { } one) return [ulong.Parse(one)];
-        int usual = shape.ReusesAddresses || shape.LosesDisks ? FewSeeds : SeedsPerShape;
+        int usual = shape.ReusesAddresses || shape.LosesDisks || shape.WipesDisks ? FewSeeds : SeedsPerShape;
         int count = Environment.GetEnvironmentVariable("RAFT_SEEDS") is { } many ? int.Parse(many) : usual;
         return Enumerable.Range(1, count).Select(i => (ulong)i);
     }

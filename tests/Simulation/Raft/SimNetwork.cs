@@ -146,13 +146,13 @@ internal sealed class SimNetwork(SimCluster cluster, SeededRandom random, Seeded
     private bool Accepts(SimServer target, SimCall call)
     {
         bool isNamed = !cluster.Shape.HasOlderPeers && !call.Sender.IsForeign && !target.IsForeign;
-        // No shape moves a server that was never listed, so none has a predecessor.
-        return AddresseeRule.Accepts(target.Id, target.Core.HasBeenListed, predecessor: "", isNamed ? call.PeerId : "");
+        return target.Core.Addressees.TryAccept(isNamed ? call.PeerId : "", isFromLeader: call.Request is AppendRequest);
     }
 
     private void Deliver(SimServer target, SimCall call, RaftRequest request) => target.Step((core, now) =>
     {
-        if (!Accepts(target, call))
+        // No connection outlasts the wipe of a disk.
+        if (call.SentAt < target.WipedAt || !Accepts(target, call))
         {
             Carry(target, call.Sender, () => Fail(call));
             return;

@@ -78,6 +78,9 @@ internal sealed partial class SimServer
     /// </summary>
     public bool HearsPast { get; set; }
 
+    /// <summary>The time of the last <see cref="Wipe"/>.</summary>
+    public TimeSpan WipedAt { get; private set; }
+
     /// <summary>The state that the invariant checks keep for this server.</summary>
     public ServerRecord Record { get; } = new();
 
@@ -162,6 +165,13 @@ internal sealed partial class SimServer
         Record.OnDiskLost(Disk.LastEntry.Index);
         _cluster.Checks.OnDiskLost(this);
         Disk.Load(image);
+    }
+
+    /// <summary>Empties the disk, keeping the server ID. Call while the server is down.</summary>
+    public void Wipe()
+    {
+        WipedAt = _cluster.Time.Now;
+        ReplaceDisk(DiskImage.Empty);
     }
 
     /// <summary>Prepares a planned stop: the server declines leadership, and transfers it if it is the leader.</summary>

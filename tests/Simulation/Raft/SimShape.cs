@@ -23,6 +23,9 @@ internal sealed record SimShape(int Voters, int Spares = 0, bool ChangesMembers 
     /// <summary>Whether disks are lost, or return to an earlier copy.</summary>
     public bool LosesDisks { get; init; }
 
+    /// <summary>Whether disks are wiped, also if only one other server has the committed entries.</summary>
+    public bool WipesDisks { get; init; }
+
     /// <summary>Whether servers decline leadership, as they do before a planned stop.</summary>
     public bool HasStoppingServers { get; init; }
 
@@ -30,17 +33,19 @@ internal sealed record SimShape(int Voters, int Spares = 0, bool ChangesMembers 
 
     /// <summary>Returns the shape's name for reports, in the format that <see cref="Parse"/> accepts.</summary>
     public override string ToString() => $"{Voters}+{Spares}{(ChangesMembers ? "m" : "")}{(IsMixed ? "x" : "")}{(Restores ? "r" : "")}"
-        + $"{(ReusesAddresses ? "a" : "")}{(HasOlderPeers ? "o" : "")}{(LosesDisks ? "d" : "")}{(HasStoppingServers ? "s" : "")}";
+        + $"{(ReusesAddresses ? "a" : "")}{(HasOlderPeers ? "o" : "")}{(LosesDisks ? "d" : "")}{(WipesDisks ? "w" : "")}"
+        + (HasStoppingServers ? "s" : "");
 
     /// <summary>Parses a shape such as <c>3+2m</c>: voters, spares, and one letter per enabled feature.</summary>
     public static SimShape Parse(string text)
     {
-        string[] counts = text.TrimEnd('m', 'x', 'r', 'a', 'o', 'd', 's').Split('+');
+        string[] counts = text.TrimEnd('m', 'x', 'r', 'a', 'o', 'd', 'w', 's').Split('+');
         return new SimShape(int.Parse(counts[0]), int.Parse(counts[1]), text.Contains('m'), text.Contains('x'), text.Contains('r'))
         {
             ReusesAddresses = text.Contains('a'),
             HasOlderPeers = text.Contains('o'),
             LosesDisks = text.Contains('d'),
+            WipesDisks = text.Contains('w'),
             HasStoppingServers = text.Contains('s'),
         };
     }
