@@ -21,13 +21,12 @@ internal sealed record AccessExplanation(bool IsAllowed, IReadOnlyList<DecidingR
 /// Finds the rules that determine an ACL decision. The decision itself comes from the <see cref="Authorizer"/>, so the two never disagree.
 /// </summary>
 /// <param name="fallback">The authorizer that applies when no rule matches.</param>
-/// <param name="readRestricts">See <see cref="Authorizer.Create"/>.</param>
-internal sealed class AccessExplainer(IReadOnlyList<RuleSource> sources, Authorizer fallback, bool readRestricts = false)
+internal sealed class AccessExplainer(IReadOnlyList<RuleSource> sources, Authorizer fallback)
 {
     /// <param name="wanted">The requested access: read, write or, for keys, list.</param>
     public AccessExplanation Explain(AccessResource resource, AccessLevel wanted, string name)
     {
-        resource = Authorizer.Create(sources.Select(static source => source.Rules), fallback, readRestricts).FindDeciding(resource);
+        resource = Authorizer.Create(sources.Select(static source => source.Rules), fallback).FindDeciding(resource);
         bool isAllowed = IsAllowed(sources.Select(static source => source.Rules), resource, wanted, name);
         DecidingRule[] deciding = IsPlain(resource) ? [.. Settings(resource)] : [.. Matching(resource, wanted, name, isAllowed)];
         return new AccessExplanation(isAllowed, deciding, isAllowed ? null : Remedy(resource, wanted, name));
@@ -39,7 +38,7 @@ internal sealed class AccessExplainer(IReadOnlyList<RuleSource> sources, Authori
 
     private bool IsAllowed(IEnumerable<AccessRules> rules, AccessResource resource, AccessLevel wanted, string name)
     {
-        var authorizer = Authorizer.Create(rules, fallback, readRestricts);
+        var authorizer = Authorizer.Create(rules, fallback);
         return wanted switch
         {
             AccessLevel.Read => authorizer.MayRead(resource, name),

@@ -41,15 +41,14 @@ internal sealed class Authorizer
         ReadsNodes = ReadsServices = ReadsKeys = isOpen;
     }
 
-    private Authorizer(RuleMerger merged, Authorizer fallback, bool readRestricts)
+    private Authorizer(RuleMerger merged, Authorizer fallback)
     {
         _isOpen = fallback._isOpen;
         _acl = merged.Acl == AccessLevel.None ? fallback._acl : merged.Acl;
         _keyring = merged.Keyring == AccessLevel.None ? fallback._keyring : merged.Keyring;
         _operator = merged.Operator == AccessLevel.None ? fallback._operator : merged.Operator;
-        bool ignoresRead = !readRestricts && _operator == AccessLevel.Write;
-        _mesh = ignoresRead && merged.Mesh == AccessLevel.Read ? AccessLevel.None : merged.Mesh;
-        _peering = ignoresRead && merged.Peering == AccessLevel.Read ? AccessLevel.None : merged.Peering;
+        _mesh = merged.Mesh;
+        _peering = merged.Peering;
         _keys = merged.KeyTable();
         foreach (AccessResource resource in RuleMerger.NamedByText) _tables[(int)resource] = merged.Table(resource);
         ReadsNodes = MayReadAll(AccessResource.Node);
@@ -79,12 +78,11 @@ internal sealed class Authorizer
 
     /// <param name="policies">The token's policies, in any order. They are not modified.</param>
     /// <param name="fallback">The authorizer that applies when no rule matches; one of the three built-in authorizers.</param>
-    /// <param name="readRestricts">Whether a <c>mesh</c> or <c>peering</c> rule of <c>read</c> overrides <c>operator:write</c>.</param>
-    public static Authorizer Create(IEnumerable<AccessRules> policies, Authorizer fallback, bool readRestricts = false)
+    public static Authorizer Create(IEnumerable<AccessRules> policies, Authorizer fallback)
     {
         var merged = new RuleMerger();
         foreach (AccessRules rules in policies) merged.Add(rules);
-        return merged.IsEmpty ? fallback : new Authorizer(merged, fallback, readRestricts);
+        return merged.IsEmpty ? fallback : new Authorizer(merged, fallback);
     }
 
     /// <summary>Returns the authorizer for a configured default policy: <c>allow</c> or <c>deny</c>.</summary>

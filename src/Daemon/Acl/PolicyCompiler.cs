@@ -11,8 +11,7 @@ namespace Consul.Fast.Daemon.Acl;
 /// </summary>
 /// <param name="datacenter">The local datacenter. Policies and identities that are not valid in it are ignored.</param>
 /// <param name="node">The local agent's node name.</param>
-/// <param name="readRestricts">See <see cref="Authorizer.Create"/>.</param>
-internal sealed class PolicyCompiler(string datacenter, string node, Authorizer fallback, bool readRestricts = false)
+internal sealed class PolicyCompiler(string datacenter, string node, Authorizer fallback)
 {
     /// <summary>
     /// Maximum number of cached parsed policies. At the limit the cache is cleared, and policies in use are parsed again.
@@ -64,7 +63,7 @@ internal sealed class PolicyCompiler(string datacenter, string node, Authorizer 
             if (s_parsed.Count >= ParsedMax) s_parsed.Clear();
             Parsed parsed = s_parsed.GetOrAdd(policy, static each => new Parsed(each));
             if (parsed.Error.Length > 0) return ResolvedToken.Fail(parsed.Error);
-            all.Add(AddImpliedRules(policy, parsed.Rules, readRestricts));
+            all.Add(AddImpliedRules(policy, parsed.Rules));
         }
 
         all.AddRange(IdentityRules.Expand(token.ServiceIdentities, token.NodeIdentities, datacenter));
@@ -75,15 +74,14 @@ internal sealed class PolicyCompiler(string datacenter, string node, Authorizer 
             all.AddRange(TemplatedRules.Expand(role.TemplatedPolicies, datacenter));
         }
 
-        return Result(token, Authorizer.Create(all, fallback, readRestricts), version);
+        return Result(token, Authorizer.Create(all, fallback), version);
     }
 
     /// <summary>
     /// Adds the mesh and peering rules that the text of global-management lacks, so that another policy's read rule does not restrict it.
     /// </summary>
-    public static AccessRules AddImpliedRules(AclPolicy policy, AccessRules rules, bool readRestricts) =>
-        readRestricts && policy.Id == AclPolicy.GlobalManagementId
-            ? rules with { Mesh = AccessLevel.Write, Peering = AccessLevel.Write } : rules;
+    public static AccessRules AddImpliedRules(AclPolicy policy, AccessRules rules) =>
+        policy.Id == AclPolicy.GlobalManagementId ? rules with { Mesh = AccessLevel.Write, Peering = AccessLevel.Write } : rules;
 
     private static AclPolicy? OldRules(AclToken token)
     {

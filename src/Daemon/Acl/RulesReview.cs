@@ -28,16 +28,13 @@ internal sealed class RulesReview
 
     /// <param name="syntax"><see cref="AccessRules.CurrentSyntax"/> or <see cref="AccessRules.OldSyntax"/>.</param>
     /// <param name="isStored">True if the rules are already stored, in which case fewer problems are errors.</param>
-    /// <param name="readRestricts">See <see cref="Authorizer.Create"/>.</param>
-    public static RulesReview Run(string text, int syntax, bool isStored, bool readRestricts = false)
+    public static RulesReview Run(string text, int syntax, bool isStored)
     {
         var review = new RulesReview { IsStored = isStored };
         try
         {
             var decoder = new RulesDecoder(syntax == AccessRules.OldSyntax, review);
-            AccessRules rules = decoder.Decode(RulesText.Read(text, out bool hasTrailingText));
-            if (!readRestricts && (rules.Mesh == AccessLevel.Read || rules.Peering == AccessLevel.Read))
-                review.Warn(RuleValue.NoPosition, "\"read\" for mesh or peering overrides operator:write only with api_version \"1.21\"");
+            decoder.Decode(RulesText.Read(text, out bool hasTrailingText));
             if (hasTrailingText) review.Warn(RuleValue.NoPosition, "the text after the JSON object is ignored");
             if (text.Contains('\r') && text.Split('\n').Any(HasTextAfterCrInComment))
                 review.Warn(RuleValue.NoPosition, "a CR does not end a comment, so the rules after it are ignored; use LF line endings");
@@ -62,6 +59,14 @@ internal sealed class RulesReview
     {
         if (IsStored) Warn(location, message + "; \"deny\" takes precedence, otherwise the last value");
         else Error ??= RulesException.Create(Locate(location, message + "; remove all but one")).Message;
+    }
+
+    /// <summary>Reports a part of the rules that has no effect. New rules are rejected if that part denies.</summary>
+    /// <param name="location">Line and column, or <see cref="RuleValue.NoPosition"/>.</param>
+    public void ReportIgnored(string location, string message, bool denies)
+    {
+        if (IsStored || !denies) Warn(location, message);
+        else Error ??= RulesException.Create(Locate(location, "a \"deny\" would have no effect: " + message)).Message;
     }
 
     /// <summary>Reports an invalid level of a setting that earlier versions ignored.</summary>

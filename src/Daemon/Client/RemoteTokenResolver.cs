@@ -31,8 +31,7 @@ internal sealed class RemoteTokenResolver(
 
     private readonly AclConfig _config = config.Acl;
     private readonly PolicyCompiler _compiler = new(
-        config.Node.Datacenter, config.Node.Name, Authorizer.FromDefaultPolicy(config.Acl.DefaultPolicy),
-        config.ApiVersion.RestrictsByMeshRead);
+        config.Node.Datacenter, config.Node.Name, Authorizer.FromDefaultPolicy(config.Acl.DefaultPolicy));
 
     private readonly AgedCache<AclToken> _tokens = new(TokensMax, config.Acl.TokenTtl, time);
     private readonly AgedCache<AclPolicy> _policies = new(LinkedMax, config.Acl.PolicyTtl, time);

@@ -112,9 +112,6 @@ internal sealed class ApiVersion
     /// <summary>Whether the leader creates <c>builtin/global-read-only</c> before a token or role links to it.</summary>
     public bool CreatesReadOnlyPolicy => _is121;
 
-    /// <summary>Whether a <c>mesh</c> or <c>peering</c> rule of <c>read</c> overrides <c>operator:write</c>.</summary>
-    public bool RestrictsByMeshRead => _is121;
-
     /// <summary>Whether JSON responses have the variable of a templated policy or binding rule as <c>name</c>.</summary>
     public bool LowercasesTemplateVariables => _is121;
 

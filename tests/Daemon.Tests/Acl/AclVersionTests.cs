@@ -124,15 +124,15 @@ public sealed class AclVersionTests
     }
 
     [Theory]
-    [InlineData("1.10", true)]
-    [InlineData("1.21", false)]
-    public async Task Mesh_read_restricts_the_operator_rule_only_in_1_21(string version, bool writes)
+    [InlineData("1.10")]
+    [InlineData("1.21")]
+    public async Task Mesh_read_restricts_the_operator_rule_but_not_a_management_token(string version)
     {
         await using VersionedAclServer acl = await VersionedAclServer.StartAsync(version);
         Reply written = await acl.SendAsync("PUT", "acl/policy", """{'Name':'p','Rules':'operator = \'write\' mesh = \'read\''}""");
-        Assert.Equal(writes, written.Header(RulesReview.Header) is { Length: > 0 });
+        Assert.Equal((200, false), (written.Status, written.Header(RulesReview.Header) is { Length: > 0 }));
         string secret = await acl.CreateTokenAsync("{'Policies':[{'Name':'p'}]}");
-        Assert.Equal(writes ? 200 : 403, (await acl.SendAsync("PUT", "config", "{'Kind':'mesh'}", secret)).Status);
+        Assert.Equal(403, (await acl.SendAsync("PUT", "config", "{'Kind':'mesh'}", secret)).Status);
         Assert.True(await acl.AllowsAsync(secret, "peering:write"));
         Assert.True(await acl.AllowsAsync(await acl.CreateTokenAsync("{'Policies':[{'Name':'p'},{'Name':'global-management'}]}"), "mesh:write"));
     }

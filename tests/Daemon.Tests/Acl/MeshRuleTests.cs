@@ -7,24 +7,23 @@ namespace Consul.Fast.Daemon.Tests.Acl;
 public sealed class MeshRuleTests
 {
     [Theory]
-    [InlineData("", "", "deny", "deny")]
-    [InlineData("read", "", "read", "read")]
-    [InlineData("write", "", "write", "write")]
-    [InlineData("", "write", "write", "write")]
-    [InlineData("deny", "read", "read", "read")]
-    [InlineData("write", "deny", "deny", "deny")]
-    [InlineData("write", "read", "write", "read")]
-    [InlineData("write", "bogus", "write", "write")]
-    public void The_rule_overrides_the_operator_rule(string operatorLevel, string level, string expected, string expectedIfReadRestricts)
+    [InlineData("", "", "deny")]
+    [InlineData("read", "", "read")]
+    [InlineData("write", "", "write")]
+    [InlineData("", "write", "write")]
+    [InlineData("deny", "read", "read")]
+    [InlineData("write", "deny", "deny")]
+    [InlineData("write", "read", "read")]
+    [InlineData("write", "bogus", "write")]
+    public void The_rule_overrides_the_operator_rule(string operatorLevel, string level, string expected)
     {
         foreach ((string word, AccessResource resource) in new[] { ("mesh", AccessResource.Mesh), ("peering", AccessResource.Peering) })
         {
             AccessRules[] rules =
                 [TestAuthorizers.Parse($"operator = \"{operatorLevel}\""), TestAuthorizers.Parse($"{word} = \"{level}\"")];
-            Assert.Equal(expected, GetLevel(Authorizer.Create(rules, Authorizer.DenyAll), resource));
-            Authorizer strict = Authorizer.Create(rules, Authorizer.DenyAll, readRestricts: true);
-            Assert.Equal(expectedIfReadRestricts, GetLevel(strict, resource));
-            Assert.Equal(operatorLevel == "write", strict.MayWrite(AccessResource.Operator));
+            Authorizer authorizer = Authorizer.Create(rules, Authorizer.DenyAll);
+            Assert.Equal(expected, GetLevel(authorizer, resource));
+            Assert.Equal(operatorLevel == "write", authorizer.MayWrite(AccessResource.Operator));
         }
     }
 

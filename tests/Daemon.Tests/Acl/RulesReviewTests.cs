@@ -37,10 +37,12 @@ public sealed class RulesReviewTests(AclFixture fixture) : IClassFixture<AclFixt
     }
 
     [Theory]
-    [InlineData("""keyprefix "a" { policy = "deny" }""", """At 1:1: unknown key "keyprefix" is ignored; did you mean "key_prefix"?""")]
+    [InlineData("""keyprefix "deny" { policy = "read" }""", """At 1:1: unknown key "keyprefix" is ignored; did you mean "key_prefix"?""")]
+    [InlineData("""identity "web" { policy = "deny" }""", """At 1:1: unknown key "identity" is ignored""")]
+    [InlineData("""{"identity_prefix": {"": {"policy": "read", "intentions": "deny"}}}""", """unknown key "identity_prefix" is ignored""")]
     [InlineData("""{"namespace": {"n": {}}}""", """unknown key "namespace" is ignored""")]
-    [InlineData("""service "s" { policy = "write" intention = "deny" }""", """At 1:32: unknown key "intention" in service "s" is ignored; did you mean "intentions"?""")]
-    [InlineData("""key { policy = "deny" }""", """At 1:7: "policy" is ignored, because its key rule has no name""")]
+    [InlineData("""service "s" { policy = "write" intention = "read" }""", """At 1:32: unknown key "intention" in service "s" is ignored; did you mean "intentions"?""")]
+    [InlineData("""key { policy = "read" }""", """At 1:7: "policy" is ignored, because its key rule has no name""")]
     [InlineData("""operator = "Write" """, """At 1:1: operator = "Write" is ignored; write the level in lower case""")]
     [InlineData("""mesh = "Write" """, """At 1:1: mesh = "Write" is ignored; write the level in lower case""")]
     [InlineData("""{} {"acl": "deny"}""", "the text after the JSON object is ignored")]
@@ -48,6 +50,23 @@ public sealed class RulesReviewTests(AclFixture fixture) : IClassFixture<AclFixt
     {
         Assert.Null(Review(text).Error);
         Assert.Equal(warning, Assert.Single(Review(text).Warnings));
+    }
+
+    [Theory]
+    [InlineData("""keyprefix "a" { policy = "deny" }""", """unknown key "keyprefix" is ignored; did you mean "key_prefix"?""")]
+    [InlineData("""operater = "DENY" """, """unknown key "operater" is ignored; did you mean "operator"?""")]
+    [InlineData("""service "s" { policy = "write" intention = "deny" }""", """unknown key "intention" in service "s" is ignored""")]
+    [InlineData("""key_prefix "" { policy = "read" key "a" { policy = "deny" } }""", """unknown key "key" in key_prefix "" is ignored""")]
+    [InlineData("""service "s" { policy = "read" identity = "deny" }""", """unknown key "identity" in service "s" is ignored""")]
+    [InlineData("""{"namespace": [{"n": {"key": {"a": [{"policy": "deny"}]}}}]}""", """unknown key "namespace" is ignored""")]
+    [InlineData("""key_prefix { policy = "deny" }""", "is ignored, because its key_prefix rule has no name")]
+    public void An_ignored_deny_is_rejected_unless_the_text_is_stored(string text, string message)
+    {
+        Assert.Contains("a \"deny\" would have no effect", Review(text).Error, StringComparison.Ordinal);
+        Assert.Contains(message, Review(text).Error, StringComparison.Ordinal);
+        var stored = RulesReview.Run(text, AccessRules.CurrentSyntax, isStored: true);
+        Assert.Null(stored.Error);
+        Assert.Contains(message, Assert.Single(stored.Warnings), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -67,15 +86,17 @@ public sealed class RulesReviewTests(AclFixture fixture) : IClassFixture<AclFixt
         Assert.Equal("write", TestAuthorizers.LevelOfKey(TestAuthorizers.Create("""key "a" { policy = "bogus" policy = "write" }"""), "a"));
         Assert.False(
             Authorizer.Create([TestAuthorizers.Parse("""keyring = "DENY" """)], Authorizer.AllowAll).MayRead(AccessResource.Keyring));
-        foreach (string mesh in new[] { """mesh = "read" """, """mesh = "bogus" """, "mesh { a = 1 }", "mesh = true" })
+        foreach (string mesh in new[] { """mesh = "bogus" """, "mesh { a = 1 }", "mesh = true" })
             Assert.True(TestAuthorizers.Create($"""operator = "write" {mesh}""").MayWrite(AccessResource.Mesh));
     }
 
-    [Fact]
-    public async Task A_stored_policy_with_a_duplicate_denies_and_can_be_renamed()
+    [Theory]
+    [InlineData(DenyThenWrite, "duplicate key")]
+    [InlineData("""keyprefix "b" { policy = "deny" }""", "unknown key")]
+    public async Task A_stored_policy_with_a_mistake_applies_and_can_be_renamed(string mistake, string warning)
     {
         const string Route = "/v1/acl/policy/" + AclFixture.PolicyId;
-        var stored = new AclPolicy { Id = AclFixture.PolicyId, Name = "p1", Rules = DenyThenWrite + """ key "b" { policy = "write" }""" };
+        var stored = new AclPolicy { Id = AclFixture.PolicyId, Name = "p1", Rules = mistake + """ key "b" { policy = "write" }""" };
         stored = stored with { Hash = AclHash.Compute(stored) };
         Assert.Null(await fixture.Server.AclContext!.ApplyAsync(new AclPolicySetRequest([stored])));
         Assert.Equal(403, (await fixture.QueryAsync("PUT", "/v1/kv/a", "1", AclFixture.Secret)).Status);
@@ -84,7 +105,7 @@ public sealed class RulesReviewTests(AclFixture fixture) : IClassFixture<AclFixt
 
         Reply renamed = await RenameAsync(stored.Rules);
         Assert.Equal(200, renamed.Status);
-        Assert.Contains("duplicate key", renamed.Header(RulesReview.Header), StringComparison.Ordinal);
+        Assert.Contains(warning, renamed.Header(RulesReview.Header), StringComparison.Ordinal);
         Assert.Equal(500, (await RenameAsync(stored.Rules + "\n")).Status);
 
         Task<Reply> RenameAsync(string rules) =>

@@ -22,7 +22,10 @@ public sealed class AclRulesTests
         AgentResponse rejected = await WriteAsync("""key "a" { policy = "deny" policy = "write" }""");
         Assert.Contains("duplicate key \"policy\" in key \"a\"", rejected.Expect(500).Text, StringComparison.Ordinal);
 
-        AgentResponse warned = await WriteAsync("""keyprefix "a" { policy = "deny" } "é\n" = 1""");
+        rejected = await WriteAsync("""keyprefix "a" { policy = "deny" }""");
+        Assert.Contains("would have no effect: unknown key \"keyprefix\"", rejected.Expect(500).Text, StringComparison.Ordinal);
+
+        AgentResponse warned = await WriteAsync("""keyprefix "a" { policy = "read" } "é\n" = 1""");
         string warnings = warned.Expect(200).Headers["X-Consul-ACL-Rules-Warning"];
         Assert.StartsWith("At 1:1: unknown key \"keyprefix\" is ignored", warnings, StringComparison.Ordinal);
         Assert.EndsWith("\\n\" is ignored", warnings, StringComparison.Ordinal);

@@ -57,7 +57,7 @@ internal static class TextParsers
     {
         string text = Encoding.UTF8.GetString(input);
         _ = RulesReview.Run(text, syntax: 0, isStored: false).Warnings;
-        _ = RulesReview.Run(text, AccessRules.OldSyntax, isStored: true, readRestricts: true).Warnings;
+        _ = RulesReview.Run(text, AccessRules.OldSyntax, isStored: true).Warnings;
         RuleTranslator.TryTranslate(text, out _, out _);
     }
 

@@ -18,13 +18,16 @@ internal sealed class RulesDecoder(bool old, RulesReview? review = null)
     private static readonly string[] s_fields = ["policy"];
     private static readonly string[] s_serviceFields = ["policy", "intentions"];
 
+    /// <summary>Resources of newer Consul versions. No operation here needs them, so a rule that denies them leaves nothing open.</summary>
+    private static readonly string[] s_unusedResources = ["identity", "identity_prefix"];
+
     /// <exception cref="RulesException">A level or the shape of a value is wrong.</exception>
     public AccessRules Decode(IReadOnlyList<RuleItem> items)
     {
         if (!old && Find(items, "revision").FirstOrDefault() is { Value: { } revision })
             throw RulesException.At(revision.Position, "root.revision: unknown kind to decode into: uint64");
         RuleKind[] kinds = [.. RuleKind.All.Where(kind => !old || !kind.IsPrefix)];
-        WarnAboutUnknownKeys(items, [.. s_settings.Where(word => !old || word != "acl"), .. kinds.Select(static kind => kind.Word)], "");
+        ReportUnknownKeys(items, [.. s_settings.Where(word => !old || word != "acl"), .. kinds.Select(static kind => kind.Word)], "");
         string acl = old ? "" : Setting(items, "acl");
         List<WrittenRule>[] written = [.. kinds.Select(kind => GetRules(items, kind))];
         (string keyring, string operators) = (Setting(items, "keyring"), Setting(items, "operator"));
@@ -131,7 +134,7 @@ internal sealed class RulesDecoder(bool old, RulesReview? review = null)
         return level;
     }
 
-    private void WarnAboutUnknownKeys(IReadOnlyList<RuleItem> items, string[] known, string block)
+    private void ReportUnknownKeys(IReadOnlyList<RuleItem> items, string[] known, string block)
     {
         if (review is null) return;
         foreach (RuleItem item in items)
@@ -141,9 +144,18 @@ internal sealed class RulesDecoder(bool old, RulesReview? review = null)
             string hint = key.Length <= MaxQuotedLength && SpellingSuggestion.To(key, known) is { } near
                 ? $"; did you mean \"{near}\"?"
                 : "";
-            review.Warn(item.Position, $"unknown key {Quote(key)}{block} is ignored{hint}");
+            bool isUnused = block.Length == 0 && s_unusedResources.Contains(key, StringComparer.OrdinalIgnoreCase);
+            review.ReportIgnored(item.Position, $"unknown key {Quote(key)}{block} is ignored{hint}", !isUnused && ContainsDeny(item.Value));
         }
     }
+
+    private static bool ContainsDeny(RuleValue value) => value switch
+    {
+        RuleText text => IsDeny(text.Text),
+        RuleBlock block => block.Items.Any(static item => ContainsDeny(item.Value)),
+        RuleList list => list.Values.Any(ContainsDeny),
+        _ => false,
+    };
 
     private static string Quote(string text) => GoText.Quote(text.Length > MaxQuotedLength ? text[..MaxQuotedLength] + "..." : text);
 
@@ -168,7 +180,7 @@ internal sealed class RulesDecoder(bool old, RulesReview? review = null)
                 foreach (RuleItem item in block.Items)
                 {
                     if (item.Value is not RuleText || !IsField(item.Keys[0])) AddRules(rules, item.Keys[0], item.Value, kind);
-                    else review?.Warn(item.Position, $"{Quote(item.Keys[0])} is ignored, because its {kind.Word} rule has no name");
+                    else ReportUnnamed(item, kind);
                 }
 
                 break;
@@ -178,6 +190,9 @@ internal sealed class RulesDecoder(bool old, RulesReview? review = null)
             default: throw RulesException.At(value.Position, "unknown slice type: *ast.LiteralType");
         }
     }
+
+    private void ReportUnnamed(RuleItem field, RuleKind kind) => review?.ReportIgnored(
+        field.Position, $"{Quote(field.Keys[0])} is ignored, because its {kind.Word} rule has no name", ContainsDeny(field.Value));
 
     private static bool IsField(string word) =>
         word.Equals("policy", StringComparison.OrdinalIgnoreCase) || word.Equals("intentions", StringComparison.OrdinalIgnoreCase);
@@ -194,7 +209,7 @@ internal sealed class RulesDecoder(bool old, RulesReview? review = null)
         string path = $"root.{kind.Word}[{rules.Count}].";
         string inBlock = review is null ? "" : $" in {kind.Word} {Quote(name)}";
         bool isService = kind.Resource == AccessResource.Service;
-        WarnAboutUnknownKeys(fields, isService ? s_serviceFields : s_fields, inBlock);
+        ReportUnknownKeys(fields, isService ? s_serviceFields : s_fields, inBlock);
         string policy = ReadLevel(fields, "policy", path + "Policy", inBlock);
         string intentions = isService ? ReadLevel(fields, "intentions", path + "Intentions", inBlock) : "";
         rules.Add(new WrittenRule(name, policy, intentions));

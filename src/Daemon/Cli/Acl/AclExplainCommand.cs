@@ -4,7 +4,6 @@ using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
-using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 
@@ -60,13 +59,10 @@ internal sealed class AclExplainCommand : ClientCommand
             return context.Fail($"Error reading token: {error}");
         (string? datacenter, string? unclear) = await FindDatacenterAsync(client);
         if (datacenter is null) return context.Fail(unclear!);
-        bool readRestricts =
-            resource is AccessResource.Mesh or AccessResource.Peering && (await FindApiVersionAsync(client)).RestrictsByMeshRead;
-        var sources = new TokenRuleSources(client, datacenter, readRestricts);
+        var sources = new TokenRuleSources(client, datacenter);
         if (await sources.AddAsync(token) is { } unread) return context.Fail(unread);
         Authorizer fallback = Authorizer.FromDefaultPolicy(reply.DefaultPolicy);
-        AccessExplanation explained =
-            new AccessExplainer(sources.Found, fallback, readRestricts).Explain(resource, level, check.Segment);
+        AccessExplanation explained = new AccessExplainer(sources.Found, fallback).Explain(resource, level, check.Segment);
         var report = new ExplanationReport(token, check, datacenter, reply.DefaultPolicy, explained, sources.Ignored);
         context.Out.WriteLine(_format.Value == "json" ? report.ToJson() : report.ToText());
         return ExitCode.Success;
@@ -99,14 +95,6 @@ internal sealed class AclExplainCommand : ClientCommand
         if (_id.Value.Length == 0) return (await client.GetAsync("/v1/acl/token/self"), null);
         (string id, string? error) = await new AclFinder(client).FindAsync(AclKind.Token, _id.Value);
         return error is null ? (await client.GetAsync($"/v1/acl/token/{id}"), null) : (null, error);
-    }
-
-    /// <summary>An agent without the version endpoint behaves as Consul 1.10.</summary>
-    private static async Task<ApiVersion> FindApiVersionAsync(ConsulClient client)
-    {
-        Reply reply = await client.GetAsync("/v1/agent/version");
-        return reply.TryRead(static root => root.Text("HumanVersion"), out string? version, out _) && version != ApiVersion.V110.Release
-            ? ApiVersion.V121 : ApiVersion.V110;
     }
 
     /// <summary>Determines the datacenter to evaluate in, because policies can be restricted to specific datacenters.</summary>

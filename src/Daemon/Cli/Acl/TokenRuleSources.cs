@@ -7,8 +7,7 @@ namespace Consul.Fast.Daemon.Cli.Acl;
 
 /// <summary>Collects the rules of a token's policies, roles and identities, as the servers do when they resolve the token.</summary>
 /// <param name="datacenter">The datacenter to evaluate in. Policies can be restricted to other datacenters.</param>
-/// <param name="readRestricts">See <see cref="Authorizer.Create"/>.</param>
-internal sealed class TokenRuleSources(ConsulClient client, string datacenter, bool readRestricts)
+internal sealed class TokenRuleSources(ConsulClient client, string datacenter)
 {
     private readonly List<RuleSource> _found = [];
     private readonly HashSet<string> _seen = new(StringComparer.Ordinal);
@@ -93,7 +92,7 @@ internal sealed class TokenRuleSources(ConsulClient client, string datacenter, b
     {
         if (!AccessRules.TryParse(policy.Rules, policy.Syntax, out AccessRules rules, out string error))
             return $"The rules of {origin} cannot be read: {error}";
-        _found.Add(new RuleSource(origin, PolicyCompiler.AddImpliedRules(policy, rules, readRestricts)));
+        _found.Add(new RuleSource(origin, PolicyCompiler.AddImpliedRules(policy, rules)));
         return null;
     }
 }

@@ -66,7 +66,7 @@ internal sealed class HostRevocation(ClientSettings settings, string[] datacente
         List<AclToken> writers = [];
         foreach (IGrouping<string, AclToken> group in groups)
         {
-            var sources = new TokenRuleSources(client, datacenter, readRestricts: false);
+            var sources = new TokenRuleSources(client, datacenter);
             // Rules that cannot be read may allow it, and must not stop the removal.
             bool isUnknown = await sources.AddAsync(group.First()) is not null;
             var explainer = new AccessExplainer(sources.Found, Authorizer.FromDefaultPolicy("deny"));

@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc.Messages;
@@ -10,8 +11,9 @@ namespace Consul.Fast.Daemon.Rpc.Messages;
 [ConsulStruct]
 public sealed record ReadIndex(ulong Term, ulong Index, string AclSettings)
 {
+    /// <summary>Servers of different releases compare this text, so its fields must not change.</summary>
     internal static string FormatAclSettings(AgentConfig config) => config.Acl.Enabled
         ? $"default_policy={config.Acl.DefaultPolicy},down_policy={config.Acl.DownPolicy},"
-            + $"enable_key_list_policy={config.Acl.EnableKeyListPolicy},mesh_read={config.ApiVersion.RestrictsByMeshRead}"
+            + $"enable_key_list_policy={config.Acl.EnableKeyListPolicy},mesh_read={config.ApiVersion == ApiVersion.V121}"
         : "disabled";
 }

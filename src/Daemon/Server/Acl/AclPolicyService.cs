@@ -36,7 +36,7 @@ internal sealed class AclPolicyService(AclContext acl, ILogger logger)
             ?? CheckReservedName(policy) ?? CheckBuiltIn(policy) ?? CheckReadOnly(policy);
         if (problem is not null) return RpcResult<AclPolicy>.Fail(problem);
         bool isStored = policy.Id.Length > 0 && _policies.Find(policy.Id)?.Rules == policy.Rules;
-        var review = RulesReview.Run(policy.Rules, policy.Syntax, isStored, acl.Server.Config.ApiVersion.RestrictsByMeshRead);
+        var review = RulesReview.Run(policy.Rules, policy.Syntax, isStored);
         if (review.Error is { } error) return RpcResult<AclPolicy>.Fail(error);
         foreach (string warning in review.Warnings) AclLog.PolicyRulesIgnored(logger, policy.Name, warning);
         if (policy.Id.Length == 0) policy = policy with { Id = _policies.NewId() };

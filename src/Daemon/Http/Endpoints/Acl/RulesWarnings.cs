@@ -12,8 +12,7 @@ internal static class RulesWarnings
     public static async ValueTask AddAsync(HttpExchange exchange, string rules, int syntax)
     {
         await ConnectionThread.LeaveAsync();
-        bool readRestricts = exchange.Options.ApiVersion.RestrictsByMeshRead;
-        if (RulesReview.Run(rules, syntax, isStored: true, readRestricts).Warnings is { Count: > 0 } warnings)
+        if (RulesReview.Run(rules, syntax, isStored: true).Warnings is { Count: > 0 } warnings)
             exchange.Headers[RulesReview.Header] = warnings.Select(HeaderText.Clean).ToArray();
     }
 }

@@ -24,8 +24,7 @@ internal sealed class LocalTokenResolver(AgentConfig config, StateStore store, F
     private const int CachedMax = 10_240;
 
     private readonly PolicyCompiler _compiler = new(
-        config.Node.Datacenter, config.Node.Name, Authorizer.FromDefaultPolicy(config.Acl.DefaultPolicy),
-        config.ApiVersion.RestrictsByMeshRead);
+        config.Node.Datacenter, config.Node.Name, Authorizer.FromDefaultPolicy(config.Acl.DefaultPolicy));
 
     /// <summary>Only the primary datacenter knows whether ACLs have been bootstrapped.</summary>
     private readonly bool _reportsBootstrap = config.ApiVersion.ReportsMissingAclBootstrap
