@@ -230,6 +230,27 @@ public sealed class CatalogSyncTests : IDisposable
     }
 
     [Fact]
+    public async Task Denied_service_does_not_hold_back_the_updates_of_its_checks()
+    {
+        _state.AddService(Service("web"), "own");
+        _state.AddCheck(Check("old") with { ServiceId = "web", Status = CheckStatus.Passing }, "own");
+        await FullAsync();
+        _catalog.FailRegister = static request => request.Token == "own" ? "Permission denied" : null;
+        _state.AddService(Service("web") with { Port = 81 }, "own");
+        foreach (string id in new[] { "old", "new" })
+            _state.AddCheck(Check(id) with { ServiceId = "web", Status = CheckStatus.Critical }, "own");
+
+        // An outage of the lookup leaves everything to the next pass.
+        _catalog.FailRead = static () => "No cluster leader";
+        Assert.Equal("No cluster leader", await ChangesAsync());
+        _catalog.FailRead = static () => null;
+        Assert.Null(await ChangesAsync());
+        Assert.Equal(["old"], _catalog.Checks.Keys);
+        Assert.Equal(CheckStatus.Critical, _catalog.Checks["old"].Status);
+        Assert.Equal(["service web", "check new"], _state.Rejections().Select(static item => item.Key));
+    }
+
+    [Fact]
     public async Task Failure_aborts_the_pass_and_the_next_pass_retries()
     {
         _state.AddService(Service("a"), "");

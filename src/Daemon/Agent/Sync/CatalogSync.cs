@@ -205,6 +205,14 @@ internal sealed class CatalogSync(
             return await SyncWithServiceAsync(work, serviceId).ConfigureAwait(false);
 
         bool byAcl = RpcErrors.IsAclDenied(error);
+        if (byAcl && !work.IsCheck)
+        {
+            // The catalog may keep an earlier version of the service, whose checks must still be updated one by one.
+            RpcResult<IReadOnlyList<PendingCheck>> updates = await FindUpdatesAsync(work).ConfigureAwait(false);
+            if (updates.Error is not null) return updates.Error;
+            work = work with { Checks = [.. work.Checks.Except(updates.Value)] };
+        }
+
         bool isNew = state.RecordRejection(work, error, withChecks: byAcl);
         if (byAcl) metrics.IncrCounter(report.BlockedMetric);
         // If a check's service was rejected, that error has already been logged.
@@ -226,13 +234,38 @@ internal sealed class CatalogSync(
             error = await WriteAsync(work).ConfigureAwait(false);
         string fallback = isRemoval && work.Token == tokens.Agent && tokens.User is { Length: > 0 } user ? user : tokens.Agent;
         if (error is null || !RpcErrors.IsAclDenied(error) || work.Token == fallback || !(isRemoval || work.IsCheck)) return error;
-        // A token that still exists must have the permission itself to update a check.
-        if (!isRemoval && !RpcErrors.IsTokenNotFound(error)) return error;
+        if (!isRemoval && !RpcErrors.IsTokenNotFound(error))
+        {
+            // A token that still exists must have the permission itself to add a check.
+            RpcResult<IReadOnlyList<PendingCheck>> updates = await FindUpdatesAsync(work).ConfigureAwait(false);
+            if (updates.Error is not null || updates.Value.Count == 0) return updates.Error ?? error;
+        }
+
         string? retried = await WriteAsync(work with { Token = fallback }).ConfigureAwait(false);
         // Report the first denial, because that token is the one to fix.
         return retried is null || CatalogRejection.IsOutage(retried) ? retried : error;
 
         Task<string?> WriteAsync(SyncWork attempt) => isRemoval ? DeregisterAsync(attempt) : RegisterAsync(attempt);
+    }
+
+    /// <summary>
+    /// Returns the checks that the agent token can send without adding them to the catalog. The catalog hides the checks of a service that
+    /// the token may not read, but then it also accepts only updates to them. Fails only in an outage.
+    /// </summary>
+    private async Task<RpcResult<IReadOnlyList<PendingCheck>>> FindUpdatesAsync(SyncWork work)
+    {
+        RpcResult<IReadOnlyList<PendingCheck>> none = RpcResult<IReadOnlyList<PendingCheck>>.Ok([]);
+        if (work.Checks.Count == 0) return none;
+        RpcResult<IReadOnlyList<HealthCheck>> known = await ReadChecksAsync().ConfigureAwait(false);
+        if (known.Error is { } error) return CatalogRejection.IsOutage(error) ? RpcResult<IReadOnlyList<PendingCheck>>.Fail(error) : none;
+        ResolvedToken agent = await Callers.ResolveAsync(tokens.Agent).ConfigureAwait(false);
+        return RpcResult<IReadOnlyList<PendingCheck>>.Ok(
+            [.. work.Checks.Where(pending => IsListed(pending.Check) || IsHidden(pending.Check))]);
+
+        bool IsListed(HealthCheck check) => known.Value.Any(remote => IsSameCheck(remote, check) && IsSameService(remote, check));
+
+        bool IsHidden(HealthCheck check) => check.ServiceId.Length > 0 && agent.Token is not null
+            && !agent.Authorizer.MayRead(AccessResource.Service, check.ServiceName);
     }
 
     /// <summary>
@@ -242,14 +275,12 @@ internal sealed class CatalogSync(
     private async Task<bool> RemoveMovedChecksAsync(SyncWork work)
     {
         if (work.Checks.Count == 0) return false;
-        NodeSpecificRequest request = ReadRequest(allowStale: false, CancellationToken.None);
-        RpcResult<IReadOnlyList<HealthCheck>> known = await services.CallAsync(HealthMethods.NodeChecks, request).ConfigureAwait(false);
+        RpcResult<IReadOnlyList<HealthCheck>> known = await ReadChecksAsync().ConfigureAwait(false);
         if (known.Error is not null) return false;
         bool hasRemoved = false;
         foreach (HealthCheck remote in known.Value)
         {
-            bool isMoved = work.Checks.Any(pending => pending.Check.CheckId.Equals(remote.CheckId, StringComparison.OrdinalIgnoreCase)
-                && !pending.Check.ServiceId.Equals(remote.ServiceId, StringComparison.OrdinalIgnoreCase));
+            bool isMoved = work.Checks.Any(pending => IsSameCheck(remote, pending.Check) && !IsSameService(remote, pending.Check));
             if (!isMoved) continue;
             DeregisterRequest removal = Deregistration(tokens.Agent) with { CheckId = remote.CheckId };
             hasRemoved |= (await services.CallAsync(CatalogMethods.Deregister, removal).ConfigureAwait(false)).Error is null;
@@ -257,6 +288,15 @@ internal sealed class CatalogSync(
 
         return hasRemoved;
     }
+
+    private ValueTask<RpcResult<IReadOnlyList<HealthCheck>>> ReadChecksAsync() =>
+        services.CallAsync(HealthMethods.NodeChecks, ReadRequest(allowStale: false, CancellationToken.None));
+
+    private static bool IsSameCheck(HealthCheck left, HealthCheck right) =>
+        left.CheckId.Equals(right.CheckId, StringComparison.OrdinalIgnoreCase);
+
+    private static bool IsSameService(HealthCheck left, HealthCheck right) =>
+        left.ServiceId.Equals(right.ServiceId, StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Registers a check's service again, and then the check if it was not included in that request.</summary>
     private async Task<string?> SyncWithServiceAsync(SyncWork check, string serviceId)
