@@ -35,8 +35,12 @@ internal static class TokenResolvers
 /// <summary>The result of resolving a secret. Immutable and shared.</summary>
 internal sealed class ResolvedToken
 {
+    /// <summary>The <see cref="PermissionsIndex"/> of permissions that may have changed at any time.</summary>
+    public const ulong UnknownIndex = ulong.MaxValue;
+
     /// <summary>The result when ACLs are disabled.</summary>
-    public static readonly ResolvedToken Unchecked = new() { Authorizer = Authorizer.ManageAll, PermissionsVersion = "disabled" };
+    public static readonly ResolvedToken Unchecked =
+        new() { Authorizer = Authorizer.ManageAll, PermissionsVersion = "disabled", PermissionsIndex = 0 };
 
     public static readonly ResolvedToken NotFound = Fail(AccessErrors.NotFound);
 
@@ -65,6 +69,12 @@ internal sealed class ResolvedToken
     /// </summary>
     public string PermissionsVersion { get; init; } = "";
 
+    /// <summary>
+    /// An index of this datacenter's Raft log after which the permissions have not changed. The token must not read values that were
+    /// written until then and have been superseded. Only servers know it.
+    /// </summary>
+    public ulong PermissionsIndex { get; init; } = UnknownIndex;
+
     /// <summary>The servers were unreachable, so <c>acl.down_policy</c> supplied the permissions.</summary>
     public bool IsFromDownPolicy { get; init; }
 
@@ -92,6 +102,7 @@ internal sealed class ResolvedToken
         Token = Token,
         AccessorId = AccessorId,
         PermissionsVersion = PermissionsVersion,
+        PermissionsIndex = PermissionsIndex,
     };
 
     /// <summary>

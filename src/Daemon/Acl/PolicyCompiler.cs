@@ -47,13 +47,15 @@ internal sealed class PolicyCompiler(string datacenter, string node, Authorizer 
 
     /// <param name="roles">The existing roles that the token links to.</param>
     /// <param name="policies">The existing policies that the token and its roles link to, without duplicates.</param>
-    public ResolvedToken Resolve(AclToken token, IReadOnlyList<AclRole> roles, IReadOnlyList<AclPolicy> policies)
+    /// <param name="getIndex">Returns the <see cref="ResolvedToken.PermissionsIndex"/> for a version of the token's permissions.</param>
+    public ResolvedToken Resolve(
+        AclToken token, IReadOnlyList<AclRole> roles, IReadOnlyList<AclPolicy> policies, Func<string, ulong> getIndex)
     {
         string version = FormatPermissionsVersion(token, roles, policies);
         var all = new List<AccessRules>();
         if (!token.HasLinks)
         {
-            if (OldRules(token) is not { } old) return Result(token, fallback, version);
+            if (OldRules(token) is not { } old) return CreateResult(fallback);
             policies = [old];
         }
 
@@ -74,7 +76,16 @@ internal sealed class PolicyCompiler(string datacenter, string node, Authorizer 
             all.AddRange(TemplatedRules.Expand(role.TemplatedPolicies, datacenter));
         }
 
-        return Result(token, Authorizer.Create(all, fallback), version);
+        return CreateResult(Authorizer.Create(all, fallback));
+
+        ResolvedToken CreateResult(Authorizer authorizer) => new()
+        {
+            Token = token,
+            AccessorId = token.AccessorId,
+            Authorizer = authorizer,
+            PermissionsVersion = version,
+            PermissionsIndex = getIndex(version),
+        };
     }
 
     /// <summary>
@@ -88,9 +99,6 @@ internal sealed class PolicyCompiler(string datacenter, string node, Authorizer 
         if (token.Type == AclToken.Management) return new AclPolicy { Rules = AclPolicy.GlobalManagementRules };
         return token.Rules.Length == 0 ? null : new AclPolicy { Rules = token.Rules, Syntax = AccessRules.OldSyntax };
     }
-
-    private static ResolvedToken Result(AclToken token, Authorizer authorizer, string version) =>
-        new() { Token = token, AccessorId = token.AccessorId, Authorizer = authorizer, PermissionsVersion = version };
 
     private static string FormatPermissionsVersion(AclToken token, IReadOnlyList<AclRole> roles, IReadOnlyList<AclPolicy> policies)
     {

@@ -72,6 +72,12 @@ internal sealed class RemoteTokenResolver(
 
     public bool IsEnabled => true;
 
+    /// <summary>
+    /// Returns the end of the local Raft log, on a server in a secondary datacenter. The indexes of a fetched token belong to the primary's
+    /// log, so its permissions count as changed when this server first sees their version.
+    /// </summary>
+    public Func<ulong> GetLogEnd { private get; init; } = static () => ResolvedToken.UnknownIndex;
+
     private bool ExtendsCache => _config.DownPolicy is "extend-cache" or "async-cache";
 
     public ValueTask<ResolvedToken> ResolveAsync(string secret)
@@ -132,7 +138,7 @@ internal sealed class RemoteTokenResolver(
             switch (outcome)
             {
                 case Outcome.Found:
-                    ResolvedToken found = _compiler.Resolve(links.Token!, links.Roles, links.Policies);
+                    ResolvedToken found = _compiler.Resolve(links.Token!, links.Roles, links.Policies, GetFirstSeen);
                     return Keep(secret, UnlessExpired(found), links.FreshUntil);
                 case Outcome.Unknown: return Keep(secret, ResolvedToken.NotFound, links.FreshUntil);
                 case Outcome.Down: return _down;
@@ -144,6 +150,9 @@ internal sealed class RemoteTokenResolver(
         }
 
         return ResolvedToken.NotFound;
+
+        ulong GetFirstSeen(string version) =>
+            FindLastKnown(secret) is { } known && known.PermissionsVersion == version ? known.PermissionsIndex : GetLogEnd();
     }
 
     private ResolvedToken Keep(string secret, ResolvedToken found, long freshUntil)

@@ -49,6 +49,17 @@ public sealed class HealthChangesTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_new_token_gets_a_resync_instead_of_superseded_instances()
+    {
+        await RegisterAsync("open", port: 1);
+        await RegisterAsync("open", port: 2);
+        var start = new HealthChangeSet { Index = 1 };
+        HealthChangeSet read = (await ReadAsync(await _agent.SecretAsync(OpenNodes), start)).Value;
+        Assert.Equal((true, 0, 2), (read.Resync, read.Commits.Count, Assert.Single(read.Instances).Service.Port));
+        Assert.Equal(2, (await ReadAsync(_agent.Manager, start)).Value.Commits.Count);
+    }
+
+    [Fact]
     public async Task A_long_backlog_is_split_between_commits()
     {
         const int Count = HealthChangeReader.ReplyUpdates + 5;

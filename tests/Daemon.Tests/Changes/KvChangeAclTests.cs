@@ -56,6 +56,36 @@ public sealed class KvChangeAclTests : IAsyncLifetime
         Assert.Equal(expected, Format(await NextAsync(Request("a/", first.Index, first.View, token))));
     }
 
+    [Theory]
+    [InlineData("PUT", "/v1/kv/a/secret", "y", "resync a/open/1=x a/secret=y")]
+    [InlineData("DELETE", "/v1/kv/a/secret", null, "resync a/open/1=x")]
+    [InlineData("PUT", "/v1/kv/a/new", "y", "a/open/1=x; a/secret=x; a/new=y")]
+    public async Task New_token_gets_a_resync_instead_of_superseded_values(string method, string target, string? body, string expected)
+    {
+        await _agent.ManageAsync(method, target, body);
+        string token = await _agent.SecretAsync(Whole);
+        // The subscription of an older token does not serve the new one.
+        Assert.StartsWith("a/open/1=x; a/secret=x; ", await ReadFromStartAsync(_agent.Manager), StringComparison.Ordinal);
+        Assert.Equal(expected, await ReadFromStartAsync(token));
+        Assert.Equal(expected, await ReadFromStartAsync(token));
+    }
+
+    [Fact]
+    public async Task Value_that_its_own_transaction_overwrites_is_superseded()
+    {
+        await _agent.ManageAsync(
+            "PUT", "/v1/txn", """[{"KV":{"Verb":"set","Key":"k","Value":"eA=="}},{"KV":{"Verb":"set","Key":"k","Value":"eQ=="}}]""");
+        string token = await _agent.SecretAsync("""key "k" { policy = "read" }""");
+        Assert.Equal("resync k=y", Format(await NextAsync(Request("k", 1, token: token))));
+    }
+
+    [Fact]
+    public async Task Superseded_values_of_unreadable_keys_cause_no_resync()
+    {
+        await _agent.ManageAsync("PUT", "/v1/kv/a/secret", "y");
+        Assert.Equal("a/open/1=x", await ReadFromStartAsync(await _agent.SecretAsync(Partial)));
+    }
+
     [Fact]
     public async Task Deleted_token_gets_neither_new_nor_retained_changes()
     {
@@ -83,6 +113,8 @@ public sealed class KvChangeAclTests : IAsyncLifetime
     }
 
     private AclToken GetToken(string secret) => _agent.Server.Store.Current.AclTokenBySecret(secret, null).Value!;
+
+    private async Task<string> ReadFromStartAsync(string token) => Format(await NextAsync(Request("a/", 1, token: token)));
 
     private Task<RpcResult<KvChangeSet>> NextAsync(KvChangesRequest request) =>
         _agent.Server.Changes.NextAsync(request).AsTask().WaitAsync(Until.Deadline);

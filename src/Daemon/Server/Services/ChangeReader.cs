@@ -18,6 +18,9 @@ internal abstract class ChangeReader<TSet>(ChangesRequest request, ResolvedToken
     /// <summary>Whether ACLs have hidden a row or a change.</summary>
     public bool HasHidden { get; protected set; }
 
+    /// <inheritdoc cref="ResolvedToken.PermissionsIndex"/>
+    protected ulong PermissionsIndex { get; } = caller.PermissionsIndex;
+
     /// <summary>The view in the state that was read last.</summary>
     protected string View { get; private set; } = "";
 
@@ -55,7 +58,10 @@ internal abstract class ChangeReader<TSet>(ChangesRequest request, ResolvedToken
     /// <summary>Skips the commands that were applied during a wait, so that writes to other rows cannot cause a resync.</summary>
     public void Skip(WaitProgress progress) => Position = Math.Max(Position, progress.UnchangedThrough);
 
-    /// <summary>Reads the changes after the position, and advances it. Returns false if the log no longer has all of them.</summary>
+    /// <summary>
+    /// Reads the changes after the position, and advances it. Returns false if the log no longer has all of them, or if they would reveal
+    /// a superseded value from before <see cref="PermissionsIndex"/>.
+    /// </summary>
     /// <param name="changes">Null if nothing that the caller may read has changed.</param>
     protected abstract bool TryReadChanges(ClusterState state, out TSet? changes);
 

@@ -24,6 +24,26 @@ public sealed partial class ClusterState
     public QueryResult<AclToken?> AclTokenByAccessor(string accessor, WatchSet? watches) =>
         Link(Row(AclTables.TokensByAccessor, RowKey.FromUuid(accessor), watches), watches);
 
+    /// <summary>
+    /// Returns the index of the last change to a token, its roles or their policies; 0 for an unknown token. Deleting a role or policy can
+    /// remove a deny and leaves no index of its own, so a dangling link counts as the last change to any role or policy.
+    /// </summary>
+    public ulong AclPermissionsIndex(string secret)
+    {
+        if (Row(AclTables.Tokens, RowKey.FromText(secret), watches: null) is not { } token) return 0;
+        ulong index = RaiseToPolicies(token.ModifyIndex, token.Policies);
+        foreach (AclLink link in token.Roles ?? [])
+        {
+            AclRole? role = Row(AclTables.Roles, RowKey.FromUuid(link.Id), watches: null);
+            index = RaiseToPolicies(Math.Max(index, role?.ModifyIndex ?? AclRoleIndex), role?.Policies);
+        }
+
+        return index;
+
+        ulong RaiseToPolicies(ulong lowest, IReadOnlyList<AclLink>? links) =>
+            (links ?? []).Aggregate(lowest, (highest, link) => Math.Max(highest, FindPolicyName(link.Id, watches: null).Index));
+    }
+
     /// <summary>Returns all tokens, ordered by secret ID.</summary>
     public QueryResult<IReadOnlyList<AclToken>> AclTokens(WatchSet? watches) =>
         LinkAll(Rows(AclTables.Tokens, [], watches), AclTokenIndex, token => Link(token, watches: null), watches);

@@ -92,7 +92,7 @@ internal sealed class LocalTokenResolver(AgentConfig config, StateStore store, F
         if (state.AclTokenBySecret(secret, watches: null).Value is not { } token)
         {
             // In a new cluster, the leader may not have created the anonymous token yet.
-            if (secret == Anonymous) return new ResolvedToken { Authorizer = _compiler.Fallback };
+            if (secret == Anonymous) return new ResolvedToken { Authorizer = _compiler.Fallback, PermissionsIndex = 0 };
             return _reportsBootstrap && state.AclBootstrapIndex == 0 ? ResolvedToken.NotBootstrapped : ResolvedToken.NotFound;
         }
 
@@ -111,7 +111,7 @@ internal sealed class LocalTokenResolver(AgentConfig config, StateStore store, F
             else TokenResolverLog.PolicyMissing(logger, id, token.AccessorId);
         }
 
-        ResolvedToken found = _compiler.Resolve(token, roles, policies);
+        ResolvedToken found = _compiler.Resolve(token, roles, policies, _ => state.AclPermissionsIndex(secret));
         if (found.Error is { } error) TokenResolverLog.Unresolved(logger, token.AccessorId, error);
         return found;
     }

@@ -52,7 +52,11 @@ internal static class ServerTokenResolvers
         if (routing.IsPrimary) return stored;
         var primary = new ServerTokenSource(() => routes.Value.Own, config.Node.Datacenter, routing.Primary);
         var remote = new RemoteTokenResolver(
-            config, new SecondaryTokenSource(raft.Store, primary), agent.MasterToken, agent.Time, agent.Metrics, logger);
+            config, new SecondaryTokenSource(raft.Store, primary), agent.MasterToken, agent.Time, agent.Metrics, logger)
+        {
+            // The status is published after the state, and the state may lag behind the log.
+            GetLogEnd = () => Math.Max(raft.Node.Status.LastLogIndex, raft.Store.Current.LastIndex),
+        };
         return config.Acl.EnableTokenReplication ? new ReplicatedTokenResolver(raft.Store, stored, remote) : remote;
     }
 }

@@ -22,6 +22,7 @@ internal sealed class HealthChangeReader(HealthChangesRequest request, ResolvedT
     {
         changes = null;
         if (state.ImportedFrom(_peer).ReadHealthChanges(_service, Position) is not { } found) return false;
+        if (found.Exists(RevealsSupersededInstance)) return false;
         Position = Math.Max(Position, state.LastIndex);
         var commits = new List<HealthCommit>();
         int count = 0;
@@ -62,6 +63,9 @@ internal sealed class HealthChangeReader(HealthChangesRequest request, ResolvedT
         new() { Index = Position, View = view, Behind = isBehind };
 
     protected override void Watch(WatchSet watches) => ClusterState.WatchHealth(_service, watches, _peer);
+
+    private bool RevealsSupersededInstance(HealthCommit commit) =>
+        commit.Index <= PermissionsIndex && commit.Updates.Any(update => Authorize(update.Before) is not null);
 
     /// <summary>Returns the instance if the caller may read it, and otherwise null.</summary>
     private CheckServiceNode? Authorize(CheckServiceNode? instance)

@@ -32,6 +32,7 @@ internal sealed class KvChangeReader(KvChangesRequest request, ResolvedToken cal
         }
         while (found.Count == 0 && Position < state.LastIndex);
 
+        if (RevealsSupersededValue(found, state)) return false;
         if (found.Count > 0) changes = new() { Index = Position, View = View, More = Position < state.LastIndex, Commits = Group(found) };
         return true;
     }
@@ -75,6 +76,20 @@ internal sealed class KvChangeReader(KvChangesRequest request, ResolvedToken cal
         }
 
         return commits;
+    }
+
+    private bool RevealsSupersededValue(List<KvLogEntry> changes, ClusterState state)
+    {
+        foreach ((ulong index, byte[] key, DirEntry? entry) in changes)
+        {
+            if (index > PermissionsIndex) break;
+            if (entry is null) continue;
+            // A transaction can write several values to one key at one index.
+            if (state.KvGet(key, watches: null) is not { } current || current.ModifyIndex != index
+                || !current.Value.SequenceEqual(entry.Value)) return true;
+        }
+
+        return false;
     }
 
     private bool IsReadable(ReadOnlySpan<byte> key)
