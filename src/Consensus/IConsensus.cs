@@ -6,6 +6,12 @@ public interface IConsensus
     /// <summary>A consistent view of role, term and indexes. Cheap, and does not allocate when unchanged.</summary>
     RaftStatus Status { get; }
 
+    /// <summary>
+    /// Whether this server is the leader, and a quorum has confirmed that so recently that no other can have been elected. Unlike the role
+    /// in <see cref="Status"/>, this is false as soon as a frozen leader resumes. Does not allocate.
+    /// </summary>
+    bool HasLease { get; }
+
     /// <summary>True while any proposal is queued, or appended but not yet applied. Does not allocate.</summary>
     bool HasPendingProposals { get; }
 
@@ -95,6 +101,9 @@ public sealed record RaftStatus(
 
     /// <summary>The term of the entry at <see cref="AppliedIndex"/>.</summary>
     public ulong AppliedTerm { get; init; }
+
+    /// <summary>See <see cref="HardState.IsUnproven"/>.</summary>
+    public bool IsUnproven { get; init; }
 
     /// <summary>
     /// Returns whether the state includes the log of a term's leader up to an index. The index alone proves nothing, because this server

@@ -99,6 +99,11 @@ internal static partial class Log
     [LoggerMessage(3031, LogLevel.Warning, "slow disk sync of the Raft log: duration={Duration}ms entries={Entries}")]
     public static partial void SyncSlow(ILogger logger, long duration, int entries);
 
+    [LoggerMessage(3032, LogLevel.Error,
+        "cannot elect a leader, because a voter has started without its data, and only the absent servers may have the latest writes; "
+        + "start them, or run \"consul-fast operator raft recover\" if they are permanently lost: absent=\"{Servers}\"")]
+    public static partial void ElectionBlocked(ILogger logger, string servers);
+
     [LoggerMessage(3018, LogLevel.Information, "recovered from peers.json: index={Index} servers={Servers}")]
     public static partial void PeersRecovered(ILogger logger, ulong index, string servers);
 

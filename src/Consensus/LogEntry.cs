@@ -30,4 +30,8 @@ public enum EntryType : byte
 /// <param name="Term">The current term; 0 on a server that has never participated in Raft.</param>
 /// <param name="VoteTerm">Term of the last vote cast; 0 for none.</param>
 /// <param name="VotedFor">The candidate that received the last vote (<c>ip:port</c>), empty for none.</param>
-public readonly record struct HardState(ulong Term, ulong VoteTerm, string VotedFor);
+/// <param name="IsUnproven">
+/// Whether the server started without Raft data, and has not caught up with a leader since. It may have lost entries that it acknowledged,
+/// so its vote does not show that a candidate has them.
+/// </param>
+public readonly record struct HardState(ulong Term, ulong VoteTerm, string VotedFor, bool IsUnproven = false);

@@ -75,6 +75,30 @@ public sealed class UpgradeTests
         }
     }
 
+    /// <summary>Release 0.5.0 counts an unproven vote like any other, and opens a log that has recorded that state.</summary>
+    [PeerTheory(EarlierVersion.Name)]
+    [InlineData("a1effc89")]
+    public async Task Previous_release_ignores_that_a_server_is_unproven(string release)
+    {
+        using Agent survivor = Launch(release, "s1", null), wiped = Launch(release, "s2", survivor), lost = Launch(release, "s3", survivor);
+        List<Agent> servers = [survivor, wiped, lost];
+        await HealthyAsync(servers);
+        (await survivor.Api.Put("/v1/kv/writer/first", "1")).Expect(200);
+        var written = new ConcurrentDictionary<string, string> { ["writer/first"] = "1" };
+        await HasAllAsync(survivor, written);
+        foreach (Agent server in servers) await server.KillAsync();
+
+        Directory.Delete(Path.Combine(wiped.DataDir, "raft"), recursive: true);
+        survivor.Start();
+        foreach (string program in new[] { ProgramFile.FullPath, survivor.Program })
+        {
+            wiped.Program = program;
+            wiped.Start();
+            await Until.True(async () => await QueryAsync(wiped, "/v1/kv/writer/first?stale") is { Status: 200 }, "the key", s_deadline);
+            await wiped.KillAsync();
+        }
+    }
+
     private static async Task ReplaceAsync(Agent server, string program, List<Agent> servers, ConcurrentDictionary<string, string> written)
     {
         int before = written.Count;

@@ -31,6 +31,9 @@ internal sealed class Peer(RaftServer server, ulong nextIndex, TimeSpan now)
     /// <summary>The send time of the newest request that received a reply.</summary>
     public TimeSpan LastContact { get; private set; } = now;
 
+    /// <summary>The end of the lease that this peer's replies grant; zero for none.</summary>
+    public TimeSpan LeaseEnd { get; set; }
+
     /// <summary>Whether requests are sent without waiting for earlier replies. Enabled after the first success.</summary>
     public bool Pipelining { get; set; }
 
@@ -114,7 +117,7 @@ internal sealed class Peer(RaftServer server, ulong nextIndex, TimeSpan now)
     /// <param name="expired">A time of contact that is too old for the lease.</param>
     public void DiscardReplies(TimeSpan expired)
     {
-        (MatchIndex, ConfirmedRound) = (0, 0);
+        (MatchIndex, ConfirmedRound, LeaseEnd) = (0, 0, TimeSpan.Zero);
         if (expired < LastContact) LastContact = expired;
     }
 

@@ -3,7 +3,7 @@ namespace Consul.Fast.Consensus.Core;
 /// <summary>Follower timeouts, elections and voting.</summary>
 internal sealed partial class RaftCore
 {
-    private readonly HashSet<string> _votes = [];
+    private readonly Ballot _votes = new();
     private bool _transferCandidacy;
     private bool _declinesLeadership;
 
@@ -34,7 +34,7 @@ internal sealed partial class RaftCore
         if (request.LeadershipTransfer) RecordTransfer(now);
         if (request.Term > Term) BecomeFollower(now, request.Term);
         CompareWithCandidate(now, request.Candidate, request.LastLogIndex, request.LastLogTerm);
-        Reply(token, new VoteResponse(Term, TryVote(now, request)));
+        Reply(token, new VoteResponse(Term, TryVote(now, request), IsUnprovenFor(request.LastLogTerm)));
     }
 
     public void OnVoteResponse(TimeSpan now, string peerId, VoteRequest request, VoteResponse response)
@@ -46,9 +46,23 @@ internal sealed partial class RaftCore
             return;
         }
 
-        if (Role != RaftRole.Candidate || request.Term != Term || !response.Granted || !IsVoter(peerId)) return;
-        if (_votes.Add(peerId)) CountVotes(now);
+        if (Role != RaftRole.Candidate || request.Term != Term || !IsVoter(peerId)) return;
+        Record(_votes, peerId, response.Granted, response.IsUnproven);
+        CountVotes(now);
     }
+
+    /// <summary>
+    /// Returns whether this server's vote for another server is unproven. In a new cluster, servers without data have lost none, and must
+    /// be able to elect the server with the initial state while a further server is down.
+    /// </summary>
+    private bool IsUnprovenFor(ulong candidateLastTerm) => HardState.IsUnproven && candidateLastTerm != _settings.InitialTerm;
+
+    /// <summary>
+    /// Records a reply. An unproven candidate with only the initial state has received it from a leader, so its cluster is not new, and it
+    /// must not benefit from the exception of <see cref="IsUnprovenFor"/>.
+    /// </summary>
+    private void Record(Ballot ballot, string voter, bool isGranted, bool isUnproven) =>
+        ballot.Add(voter, isGranted, isUnproven || (HardState.IsUnproven && LastTerm == _settings.InitialTerm));
 
     /// <summary>Ends the abstention of a stopping server whose log is ahead of a candidate's. Its own timeout has already passed.</summary>
     private void CompareWithCandidate(TimeSpan now, string candidate, ulong lastIndex, ulong lastTerm)
@@ -63,7 +77,7 @@ internal sealed partial class RaftCore
         if (!IsUpToDate(request.LastLogIndex, request.LastLogTerm)) return false;
         HardState state = _log.HardState;
         if (state.VoteTerm == request.Term && state.VotedFor.Length > 0) return state.VotedFor == request.Candidate;
-        _log.SetHardState(new HardState(Term, request.Term, request.Candidate));
+        _log.SetHardState(state with { VoteTerm = request.Term, VotedFor = request.Candidate });
         LastContact = now;
         return true;
     }
@@ -101,8 +115,19 @@ internal sealed partial class RaftCore
     private void OnCandidateTimeout(TimeSpan now)
     {
         _timer = now + _random.Spread(_settings.Timings.Election);
-        if (_preVoteTerm == 0) Notice(RaftNoticeKind.ElectionTimeout);
+        if (_preVoteTerm == 0)
+        {
+            Notice(RaftNoticeKind.ElectionTimeout);
+            ReportAwaitedVoters(_votes);
+        }
+
         StandUnlessStalled(now);
+    }
+
+    private void ReportAwaitedVoters(Ballot ballot)
+    {
+        if (ballot.ListAwaited(Latest.Configuration) is { Length: > 0 } awaited)
+            Notice(RaftNoticeKind.ElectionBlocked, string.Join(", ", awaited.Select(static server => $"{server.Address} ({server.Id})")));
     }
 
     /// <param name="transfer">True if the current leader requested the election to transfer leadership.</param>
@@ -113,7 +138,7 @@ internal sealed partial class RaftCore
         _votes.Clear();
         _transferCandidacy = transfer;
         ulong term = Term + 1;
-        _log.SetHardState(new HardState(term, term, _settings.ServerAddress));
+        _log.SetHardState(HardState with { Term = term, VoteTerm = term, VotedFor = _settings.ServerAddress });
         _timer = now + _random.Spread(_settings.Timings.Election);
         _stateGates.Enqueue(CandidacyGate());
     }
@@ -126,7 +151,7 @@ internal sealed partial class RaftCore
         foreach (RaftServer server in Latest.Configuration.Servers)
         {
             if (server.Suffrage != Suffrage.Voter) continue;
-            if (server.Id == _settings.ServerId) _votes.Add(server.Id);
+            if (server.Id == _settings.ServerId) _votes.Add(server.Id, isGranted: true, HardState.IsUnproven);
             else _output.Requests.Add(new PeerRequest(server, request));
         }
 
@@ -135,8 +160,8 @@ internal sealed partial class RaftCore
 
     private void CountVotes(TimeSpan now)
     {
-        if (!IsQuorum(_votes.Count)) return;
-        Notice(RaftNoticeKind.ElectionWon, number: (ulong)_votes.Count);
+        if (!_votes.IsWon(Latest.Configuration)) return;
+        Notice(RaftNoticeKind.ElectionWon, number: (ulong)_votes.Grants);
         BecomeLeader(now);
     }
 

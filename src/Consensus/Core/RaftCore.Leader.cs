@@ -154,6 +154,7 @@ internal sealed partial class RaftCore
         ulong index = Math.Min(QuorumPosition(_log.DurableIndex, static peer => peer.MatchIndex), _log.DurableIndex);
         if (index <= CommitIndex || index < _termStart) return;
         CommitUpTo(now, index);
+        _log.MarkProven();
         _committedAt = now;
         TimeSpan noticeAt = _isLoneEntry ? now : now + CommitNoticeDelay;
         foreach (Peer peer in _peers) peer.IdleAt = Earlier(peer.IdleAt, noticeAt);

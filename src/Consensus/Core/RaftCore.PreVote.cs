@@ -9,7 +9,7 @@ internal sealed partial class RaftCore
     private static readonly TimeSpan s_earlyCampaignDelay = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan s_earlyPreVoteInterval = TimeSpan.FromMilliseconds(150);
 
-    private readonly HashSet<string> _preVotes = [];
+    private readonly Ballot _preVotes = new();
     private ulong _preVoteTerm;
     private bool _firstPreVote;
     private string _lastLeader = "";
@@ -21,7 +21,7 @@ internal sealed partial class RaftCore
     {
         ClearBackoff(now, request.Candidate);
         CompareWithCandidate(now, request.Candidate, request.LastLogIndex, request.LastLogTerm);
-        Reply(token, new PreVoteResponse(Term, WouldVote(now, request)));
+        Reply(token, new PreVoteResponse(Term, WouldVote(now, request), IsUnprovenFor(request.LastLogTerm)));
     }
 
     public void OnPreVoteResponse(TimeSpan now, string peerId, PreVoteRequest request, PreVoteResponse response)
@@ -34,8 +34,9 @@ internal sealed partial class RaftCore
             return;
         }
 
-        if (_preVoteTerm == 0 || request.Term != _preVoteTerm || !response.Granted || !IsVoter(peerId)) return;
-        if (_preVotes.Add(peerId) && IsQuorum(_preVotes.Count)) Campaign(now, transfer: false);
+        if (_preVoteTerm == 0 || request.Term != _preVoteTerm || !IsVoter(peerId)) return;
+        Record(_preVotes, peerId, response.Granted, response.IsUnproven);
+        if (_preVotes.IsWon(Latest.Configuration)) Campaign(now, transfer: false);
     }
 
     /// <summary>
@@ -45,9 +46,10 @@ internal sealed partial class RaftCore
     {
         _firstPreVote = _preVoteTerm == 0;
         if (_firstPreVote && Role == RaftRole.Follower) Notice(RaftNoticeKind.HeartbeatTimeout, _lastLeader);
+        if (!_firstPreVote) ReportAwaitedVoters(_preVotes);
         _preVoteTerm = Term + 1;
         _preVotes.Clear();
-        _preVotes.Add(_settings.ServerId);
+        _preVotes.Add(_settings.ServerId, isGranted: true, HardState.IsUnproven);
         _timer = now + _random.Spread(_settings.Timings.Heartbeat / 4);
         if (now < _earlyUntil) AdvanceTimerTo(now + s_earlyPreVoteInterval);
         PreVoteRequest request = new(_preVoteTerm, _settings.ServerAddress, LastIndex, LastTerm);

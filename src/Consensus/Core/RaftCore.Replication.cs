@@ -32,6 +32,7 @@ internal sealed partial class RaftCore
         }
 
         peer.Contact(request.SentAt);
+        if (response.Success) ExtendLease(peer, request.SentAt);
         if (request.Heartbeat) OnHeartbeatResponse(now, peer, request, response);
         else OnEntriesResponse(now, peer, request, response);
     }

@@ -94,6 +94,7 @@ internal sealed partial class RaftCore
     private void FailTransfer(TimeSpan now, string error)
     {
         EndTransfer();
+        RestartLease(now);
         TransferError = error;
         // The other voters can replace a stalled leader in an ordinary election.
         if (IsStalledAlone(now)) BecomeFollower(now, Term);

@@ -298,7 +298,9 @@ internal sealed partial class RaftCore
             case GateKind.Stored when Term == gate.Term:
                 if (gate.Commit > CommitIndex) CommitUpTo(now, gate.Commit);
                 // A new leader does not know the commit index of earlier terms until it commits an entry in its own term.
-                if (gate.AllAt is { } at && _log.TryTermAt(gate.Commit, out ulong term) && term == Term) Witness = new(gate.Commit, at);
+                if (gate.AllAt is not { } at || !_log.TryTermAt(gate.Commit, out ulong term) || term != Term) break;
+                Witness = new(gate.Commit, at);
+                _log.MarkProven();
                 break;
         }
 

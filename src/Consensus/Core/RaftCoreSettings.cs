@@ -17,6 +17,9 @@ internal sealed record RaftCoreSettings(
 {
     public const long DefaultCachedBytes = 32 << 20;
 
+    /// <summary>The term of the state with which a bootstrap or a restore creates a cluster.</summary>
+    public const ulong BootstrapTerm = 1;
+
     /// <inheritdoc cref="RaftOptions.IsReadReplica"/>
     public bool IsReadReplica { get; init; }
 
@@ -24,6 +27,9 @@ internal sealed record RaftCoreSettings(
     /// Whether this server skips its first heartbeat timeout, because no other server has a log with which it could be the leader.
     /// </summary>
     public bool CampaignsEarly { get; init; }
+
+    /// <summary>The term of the state with which the cluster was created. No leader has had this term.</summary>
+    public ulong InitialTerm { get; init; } = BootstrapTerm;
 
     /// <inheritdoc cref="RaftOptions.MaxCachedBytes"/>
     public long MaxCachedBytes { get; init; } = DefaultCachedBytes;

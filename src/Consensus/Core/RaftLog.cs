@@ -127,10 +127,16 @@ internal sealed class RaftLog
         HardStateWrite = _lastWrite + 1;
     }
 
-    /// <summary>Writes term and vote again when a failed write lost them.</summary>
+    /// <summary>Clears <see cref="HardState.IsUnproven"/>. That promises nothing, so no reply waits for the write.</summary>
+    public void MarkProven()
+    {
+        if (_hardState.IsUnproven) _output.HardState = _hardState = _hardState with { IsUnproven = false };
+    }
+
+    /// <summary>Writes the hard state again when a failed write lost it.</summary>
     public void RetryHardState()
     {
-        if (_hardStateLost) SetHardState(_hardState);
+        if (_hardStateLost) _output.HardState = _hardState;
     }
 
     /// <summary>Assigns the next write ID to the changes accumulated in the output.</summary>
@@ -191,7 +197,8 @@ internal sealed class RaftLog
         if (_resetWrite > SettledWrite) _resetWrite = _lastWrite + 1;
         SettledWrite = _lastWrite;
         _hardStateLost = _hardState != _durableHardState;
-        HardStateWrite = _hardStateLost ? _lastWrite + 1 : _lastWrite;
+        bool isPromiseLost = _hardState != _durableHardState with { IsUnproven = _hardState.IsUnproven };
+        HardStateWrite = isPromiseLost ? _lastWrite + 1 : _lastWrite;
     }
 
     /// <summary>Replaces the whole log with a durable snapshot.</summary>

@@ -68,11 +68,13 @@ internal abstract record RaftResponse(ulong Term);
 /// </param>
 internal sealed record AppendResponse(ulong Term, ulong LastLog, bool Success, bool NoRetryBackoff = false) : RaftResponse(Term);
 
-internal sealed record VoteResponse(ulong Term, bool Granted) : RaftResponse(Term);
+/// <param name="IsUnproven">See <see cref="ElectionRule"/>. Consul neither sends nor reads it.</param>
+internal sealed record VoteResponse(ulong Term, bool Granted, bool IsUnproven = false) : RaftResponse(Term);
 
 internal sealed record InstallSnapshotResponse(ulong Term, bool Success) : RaftResponse(Term);
 
-internal sealed record PreVoteResponse(ulong Term, bool Granted) : RaftResponse(Term);
+/// <param name="IsUnproven">See <see cref="ElectionRule"/>.</param>
+internal sealed record PreVoteResponse(ulong Term, bool Granted, bool IsUnproven = false) : RaftResponse(Term);
 
 /// <summary>Acknowledges a TimeoutNow request. The term is 0, because it is not sent on the wire.</summary>
 internal sealed record TimeoutNowResponse(ulong Term) : RaftResponse(Term)

@@ -13,6 +13,9 @@ internal enum RaftNoticeKind
     /// <summary>An election timed out without a winner.</summary>
     ElectionTimeout,
 
+    /// <summary>A quorum has granted its votes, but too few of them are proven. The subject lists the voters that did not reply.</summary>
+    ElectionBlocked,
+
     /// <summary>This server won an election. The number is the vote tally.</summary>
     ElectionWon,
 

@@ -97,13 +97,14 @@ public static class PeersRecovery
             await sink.CommitAsync().ConfigureAwait(false);
         }
 
+        HardState hardState = state.HardState with { IsUnproven = false };
         log.Reset();
-        log.SetHardState(state.HardState);
+        log.SetHardState(hardState);
         log.Sync();
         Log.PeersRecovered(logger, state.LastIndex, RaftLoop.Describe(configuration));
         ConfigurationPoint point = new(configuration, 1);
         return new RecoveredState(
-            state.HardState, state.LastIndex, term, point, state.LastIndex + 1, state.LastIndex, TermSpans.Empty, point, point);
+            hardState, state.LastIndex, term, point, state.LastIndex + 1, state.LastIndex, TermSpans.Empty, point, point);
     }
 
     private static ClusterConfiguration Parse(string peers)

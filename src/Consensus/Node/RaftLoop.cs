@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Consul.Fast.Consensus.Core;
+using Consul.Fast.Net;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Consensus.Node;
@@ -33,6 +34,7 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
     private readonly List<VerifyItem> _verifying = [];
     private readonly List<CommittedEntry> _committed = [];
     private readonly DeadlineTimer _timer;
+    private readonly LogThrottle _blockedElections;
     private BootstrapItem? _bootstrap;
     private bool _isLeader;
 
@@ -46,6 +48,7 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
         _address = address;
         _pending = new PendingProposals(_finished);
         _timer = new DeadlineTimer(this, parts.Time);
+        _blockedElections = LogThrottle.OncePer(TimeSpan.FromSeconds(30), parts.Time);
     }
 
     /// <summary>Requests a snapshot soon. Set once, before anything is posted.</summary>
@@ -146,6 +149,8 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
         {
             RetryParked();
             _core.Flush(now);
+            // A transfer ends the lease, which readers must see before the successor gets its request.
+            _parts.StatusPublisher.LeaseEnd = _core.LeaseEnd;
             CarryOut();
         }
         while (HasParkedTurn());
@@ -268,6 +273,9 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
                 break;
             case RaftNoticeKind.ElectionTimeout:
                 Log.ElectionTimeout(_parts.Logger);
+                break;
+            case RaftNoticeKind.ElectionBlocked when _blockedElections.ShouldLog():
+                Log.ElectionBlocked(_parts.Logger, notice.Subject);
                 break;
             case RaftNoticeKind.ElectionWon:
                 Log.ElectionWon(_parts.Logger, notice.Number);

@@ -114,6 +114,9 @@ public sealed class RaftNode : IConsensus, IAsyncDisposable
     public RaftStatus Status => _statusPublisher.Status;
 
     /// <inheritdoc/>
+    public bool HasLease => _time.GetElapsedTime(_started) < _statusPublisher.LeaseEnd;
+
+    /// <inheritdoc/>
     public bool HasPendingProposals => !_pool.Gate.IsEmpty;
 
     /// <inheritdoc/>
@@ -145,9 +148,11 @@ public sealed class RaftNode : IConsensus, IAsyncDisposable
     /// <summary>Recovers the state from the stores and starts Raft. A sole voter becomes the leader shortly afterwards.</summary>
     /// <param name="bootstrap">The initial configuration. Ignored if the server already has state.</param>
     /// <param name="campaignsEarly">See <see cref="RaftCoreSettings.CampaignsEarly"/>.</param>
+    /// <param name="initialTerm">See <see cref="RaftCoreSettings.InitialTerm"/>.</param>
     /// <exception cref="InvalidDataException">The data on disk is corrupt; the message names the affected part.</exception>
     /// <exception cref="IOException">The initial configuration could not be written.</exception>
-    public async Task StartAsync(ClusterConfiguration? bootstrap = null, bool campaignsEarly = false)
+    public async Task StartAsync(
+        ClusterConfiguration? bootstrap = null, bool campaignsEarly = false, ulong initialTerm = RaftCoreSettings.BootstrapTerm)
     {
         RecoveredState state = await _files.RunAsync(RecoverAsync).Unwrap().ConfigureAwait(false);
         _apply.SetPosition(state.SnapshotIndex, state.SnapshotTerm, state.SnapshotConfiguration);
@@ -155,7 +160,7 @@ public sealed class RaftNode : IConsensus, IAsyncDisposable
         RaftCoreSettings settings = new(
             _options.ServerId, _options.ServerAddress, _options.Timings, _options.MaxAppendEntries, _options.Seed, _epoch.UtcDateTime);
         settings = settings with { IsReadReplica = _options.IsReadReplica, MaxCachedBytes = _options.MaxCachedBytes };
-        RaftCore core = new(settings with { CampaignsEarly = campaignsEarly }, state, output);
+        RaftCore core = new(settings with { CampaignsEarly = campaignsEarly, InitialTerm = initialTerm }, state, output);
         _writer = new LogWriter(_log, _metrics, _time, _logger, settled => _loop!.PostInline(settled));
         _installer = new SnapshotInstaller(_apply, _snapshots, _snapshotLock, _metrics, _logger, installed => _loop!.Post(installed));
         RaftLoopParts parts = new(_writer, _apply, _installer, _transport, _notifier, _statusPublisher, _time, _metrics, _logger, OnFailed);

@@ -38,7 +38,9 @@ internal sealed class Recovery(ILogStore log, ISnapshotStore snapshots, IStateMa
             Log.InitialConfiguration(logger, state.Latest.Index, RaftLoop.Describe(state.Latest.Configuration));
         }
 
-        return state with { ListedIds = _listedIds };
+        // A server's first write has a term, and so records the flag. Only a leader's snapshot can be stored before that write.
+        bool isUnproven = state.HardState is { IsUnproven: true } or { Term: 0 } || state.LastIndex == 0;
+        return state with { HardState = state.HardState with { IsUnproven = isUnproven }, ListedIds = _listedIds };
     }
 
     private void AddListedIds(ClusterConfiguration configuration) =>

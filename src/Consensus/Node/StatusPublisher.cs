@@ -12,6 +12,7 @@ internal sealed class StatusPublisher
     private ConfigurationPoint _configuration = ConfigurationPoint.None;
     private CommitWitness? _witness;
     private TaskCompletionSource? _nextApply;
+    private long _leaseEndTicks;
 
     /// <summary>
     /// The witness that the applied index has to reach next. Retained while newer witnesses arrive, because applying may lag.
@@ -34,6 +35,13 @@ internal sealed class StatusPublisher
     /// </summary>
     public bool IsSoleVoterLeader { get; private set; }
 
+    /// <summary>See <see cref="RaftCore.LeaseEnd"/>. Set by the Raft loop.</summary>
+    public TimeSpan LeaseEnd
+    {
+        get => TimeSpan.FromTicks(Volatile.Read(ref _leaseEndTicks));
+        set => Volatile.Write(ref _leaseEndTicks, value.Ticks);
+    }
+
     /// <summary>Called by the Raft loop.</summary>
     public void Publish(RaftCore core)
     {
@@ -44,7 +52,8 @@ internal sealed class StatusPublisher
         // Don't allocate a new status just for an appended entry; it is published with its commit.
         if (present.Role == core.Role && present.Term == core.Term && present.CommitIndex == core.CommitIndex &&
             present.LastSnapshotIndex == core.SnapshotIndex && present.LastLogIndex <= core.LastIndex &&
-            present.LeaderAddress == core.Leader && present.LastContact == contact && _witness == core.Witness) return;
+            present.LeaderAddress == core.Leader && present.LastContact == contact && _witness == core.Witness &&
+            present.IsUnproven == core.HardState.IsUnproven) return;
         lock (_lock)
         {
             _witness = core.Witness;
@@ -64,6 +73,7 @@ internal sealed class StatusPublisher
             {
                 CompleteAt = CompleteAt(_status.AppliedIndex),
                 AppliedTerm = _status.AppliedTerm,
+                IsUnproven = core.HardState.IsUnproven,
             };
             Replace(next);
         }

@@ -30,18 +30,20 @@ internal static class ResponseCodec
                 WriteTerm(writer, append.Term);
                 break;
             case VoteResponse vote:
-                writer.WriteMapHeader(4);
+                writer.WriteMapHeader(vote.IsUnproven ? 5 : 4);
                 WriteGranted(writer, vote.Granted);
                 writer.WriteKey("Peers"u8);
                 writer.WriteNil();
                 WriteVersion(writer, RaftWire.ProtocolVersion);
                 WriteTerm(writer, vote.Term);
+                if (vote.IsUnproven) WriteUnproven(writer);
                 break;
             case PreVoteResponse question:
-                writer.WriteMapHeader(3);
+                writer.WriteMapHeader(question.IsUnproven ? 4 : 3);
                 WriteGranted(writer, question.Granted);
                 WriteVersion(writer, RaftWire.ProtocolVersion);
                 WriteTerm(writer, question.Term);
+                if (question.IsUnproven) WriteUnproven(writer);
                 break;
             case InstallSnapshotResponse snapshot:
                 writer.WriteMapHeader(3);
@@ -76,6 +78,7 @@ internal static class ResponseCodec
         ulong term = 0;
         ulong lastLog = 0;
         bool granted = false;
+        bool unproven = false;
         bool success = false;
         bool noRetryBackoff = false;
         for (int fields = reader.ReadMapHeader(); fields > 0 && !reader.Failed; fields--)
@@ -84,6 +87,7 @@ internal static class ResponseCodec
             if (key.SequenceEqual("Term"u8)) term = reader.ReadUInt64();
             else if (key.SequenceEqual("LastLog"u8)) lastLog = reader.ReadUInt64();
             else if (key.SequenceEqual("Granted"u8)) granted = reader.ReadBool();
+            else if (key.SequenceEqual("Unproven"u8)) unproven = reader.ReadBool();
             else if (key.SequenceEqual("Success"u8)) success = reader.ReadBool();
             else if (key.SequenceEqual("NoRetryBackoff"u8)) noRetryBackoff = reader.ReadBool();
             else reader.Skip();
@@ -92,10 +96,10 @@ internal static class ResponseCodec
         response = rpc switch
         {
             RaftRpc.AppendEntries => new AppendResponse(term, lastLog, success, noRetryBackoff),
-            RaftRpc.RequestVote => new VoteResponse(term, granted),
+            RaftRpc.RequestVote => new VoteResponse(term, granted, unproven),
             RaftRpc.InstallSnapshot => new InstallSnapshotResponse(term, success),
             RaftRpc.TimeoutNow => new TimeoutNowResponse(0),
-            _ => new PreVoteResponse(term, granted),
+            _ => new PreVoteResponse(term, granted, unproven),
         };
         return !reader.Failed && reader.AtEnd;
     }
@@ -110,6 +114,13 @@ internal static class ResponseCodec
     {
         writer.WriteKey("Granted"u8);
         writer.WriteBool(granted);
+    }
+
+    /// <summary>Consul does not have this key, and skips it.</summary>
+    private static void WriteUnproven(MsgPackWriter writer)
+    {
+        writer.WriteKey("Unproven"u8);
+        writer.WriteBool(true);
     }
 
     private static void WriteSuccess(MsgPackWriter writer, bool success)

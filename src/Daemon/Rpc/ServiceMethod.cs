@@ -34,6 +34,9 @@ internal abstract class ServiceMethod(string name, MethodRoute route)
     /// <summary>Whether a fenced server still serves the method, because it diagnoses or recovers the cluster.</summary>
     public bool IsServedWhileFenced { get; init; }
 
+    /// <summary>Whether the method needs no leader, but a server that knows the Raft configuration.</summary>
+    public bool NeedsRaftData { get; init; }
+
     /// <summary>The method's index in dispatch tables.</summary>
     public int Slot { get; } = Interlocked.Increment(ref s_count) - 1;
 

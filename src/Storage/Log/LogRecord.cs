@@ -34,6 +34,9 @@ internal static class LogRecord
     private const int HardStateHeaderSize = PrefixSize + 16;
     private const byte CompressedFlag = 1;
 
+    /// <summary>A flag of the hard state. A version that does not know it ignores it, and clears it with its next term or vote.</summary>
+    private const byte UnprovenFlag = 1;
+
     /// <summary>Below this size compression costs more time than writing the bytes.</summary>
     private const int CompressFrom = 4096;
 
@@ -63,7 +66,7 @@ internal static class LogRecord
         BinaryPrimitives.WriteUInt64LittleEndian(span[12..], state.Term);
         BinaryPrimitives.WriteUInt64LittleEndian(span[20..], state.VoteTerm);
         Encoding.UTF8.GetBytes(state.VotedFor, span[HardStateHeaderSize..]);
-        Seal(span, RecordKind.HardState, 0, 0);
+        Seal(span, RecordKind.HardState, 0, state.IsUnproven ? UnprovenFlag : (byte)0);
         output.Advance(length);
     }
 
@@ -104,7 +107,8 @@ internal static class LogRecord
     public static HardState ReadHardState(ReadOnlySpan<byte> record) => new(
         BinaryPrimitives.ReadUInt64LittleEndian(record[12..]),
         BinaryPrimitives.ReadUInt64LittleEndian(record[20..]),
-        Encoding.UTF8.GetString(record[HardStateHeaderSize..]));
+        Encoding.UTF8.GetString(record[HardStateHeaderSize..]),
+        IsUnproven: (record[10] & UnprovenFlag) != 0);
 
     /// <summary>Decodes a verified entry record.</summary>
     /// <param name="headOnly">Omits the payload of a command.</param>

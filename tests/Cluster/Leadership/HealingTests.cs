@@ -63,7 +63,7 @@ public sealed class HealingTests
             ClusterAgent[] wiped = servers[^count..];
             await (leaderRestarts ? servers : wiped).KillAllAsync();
             if (leaderRestarts) await servers[0].StartAsync();
-            foreach (ClusterAgent server in wiped) await Wipe(server, keepsIds).StartAsync();
+            foreach (ClusterAgent server in wiped) await server.Wipe(keepsIds).StartAsync();
             await cluster.UntilHealedAsync();
         });
 
@@ -75,7 +75,7 @@ public sealed class HealingTests
             for (int n = 0; n < 20; n++) await cluster.PutAsync(servers[0], $"many/{n}", "1");
             await cluster.UntilAsync(() => Task.FromResult(servers[0].Server.Consensus.Status.LastSnapshotIndex > 20), "a snapshot");
             await servers[1..].KillAllAsync();
-            foreach (ClusterAgent server in servers[1..]) await Wipe(server, keepsId: false).StartAsync();
+            foreach (ClusterAgent server in servers[1..]) await server.Wipe(keepsId: false).StartAsync();
             await cluster.UntilHealedAsync();
         });
 
@@ -93,8 +93,8 @@ public sealed class HealingTests
         for (int n = 0; n < 200; n++) await cluster.PutAsync(servers[0], "last", $"{n}");
         await servers[1..].KillAllAsync();
         ClusterAgent[] wiped = await Task.WhenAll(
-            cluster.StartAtAsync(Wipe(servers[1], keepsId: true), servers[2].Address),
-            cluster.StartAtAsync(Wipe(servers[2], keepsId: true), servers[1].Address));
+            cluster.StartAtAsync(servers[1].Wipe(keepsId: true), servers[2].Address),
+            cluster.StartAtAsync(servers[2].Wipe(keepsId: true), servers[1].Address));
         foreach (ClusterAgent server in wiped) server.DiskDelay = TimeSpan.FromMilliseconds(20);
         await cluster.UntilHealedAsync();
         await cluster.UntilAppliedAsync("last", "199");
@@ -116,11 +116,4 @@ public sealed class HealingTests
 
         await cluster.UntilHealedAsync();
     });
-
-    /// <summary>Deletes a stopped server's Raft data, and its node ID unless that is to be kept.</summary>
-    private static ClusterAgent Wipe(ClusterAgent server, bool keepsId)
-    {
-        Directory.Delete(keepsId ? Path.Combine(server.DataDirectory, "raft") : server.DataDirectory, recursive: true);
-        return server;
-    }
 }

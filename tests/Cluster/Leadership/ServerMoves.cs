@@ -30,6 +30,13 @@ internal static class ServerMoves
         return moved;
     }
 
+    /// <summary>Deletes a stopped server's Raft data, and its node ID unless that is to be kept.</summary>
+    public static ClusterAgent Wipe(this ClusterAgent server, bool keepsId)
+    {
+        Directory.Delete(keepsId ? Path.Combine(server.DataDirectory, "raft") : server.DataDirectory, recursive: true);
+        return server;
+    }
+
     public static Task KillAllAsync(this IEnumerable<ClusterAgent> servers) => Task.WhenAll(servers.Select(static each => each.KillAsync()));
 
     public static string ReadNodeId(this ClusterAgent server) => File.ReadAllText(Path.Combine(server.DataDirectory, "node-id")).Trim();

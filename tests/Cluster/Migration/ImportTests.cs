@@ -58,6 +58,17 @@ public sealed class ImportTests
         Assert.InRange(cluster.Elapsed - before, TimeSpan.Zero, TimeSpan.FromSeconds(2));
     });
 
+    /// <summary>The followers have no Raft data yet, but have lost none.</summary>
+    [Fact]
+    public Task Importer_is_elected_although_a_voter_gets_no_request() => RunAsync(async (cluster, servers) =>
+    {
+        cluster.Network.RejectRpcs(servers[0]);
+        foreach (ClusterAgent server in servers) await server.StartAsync();
+        await cluster.PutAsync(servers[1], "later", "1");
+        Assert.Equal(3, servers[1].Server.Consensus.Configuration.Configuration.ListVoterIds().Count());
+        Assert.Equal(0ul, servers[0].Server.Consensus.Status.LastLogIndex);
+    });
+
     [Theory]
     [InlineData(ProtocolMode.Raft)]
     [InlineData(ProtocolMode.Grpc)]

@@ -62,6 +62,19 @@ public sealed class CodecTests
     }
 
     [Fact]
+    public void Unproven_votes_round_trip()
+    {
+        (RaftRpc, RaftResponse)[] replies =
+            [(RaftRpc.RequestVote, new VoteResponse(6, true, IsUnproven: true)), (RaftRpc.PreVote, new PreVoteResponse(6, true, true))];
+        foreach ((RaftRpc rpc, RaftResponse reply) in replies)
+        {
+            var output = new ArrayBufferWriter<byte>();
+            ResponseCodec.Write(output, reply, null);
+            Assert.Equal(("", reply), Decode(rpc, output.WrittenSpan.ToArray()));
+        }
+    }
+
+    [Fact]
     public void Pre_vote_round_trips()
     {
         ArrayBufferWriter<byte> output = new();

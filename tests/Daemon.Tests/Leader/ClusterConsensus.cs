@@ -26,6 +26,8 @@ internal sealed class ClusterConsensus(StateStore store, string leader) : IConse
 
     public string LeaderAddress { get; set; } = "10.0.0.1:8300";
 
+    public bool HasLease => Status.Role == RaftRole.Leader;
+
     public bool HasPendingProposals => false;
 
     public RaftStatus Status

@@ -19,6 +19,8 @@ internal sealed class StubConsensus : IConsensus
 
     public int Transfers { get; private set; }
 
+    public bool HasLease => Status.Role == RaftRole.Leader;
+
     public bool HasPendingProposals => false;
 
     public RaftStatus Status => new(IsLeader ? RaftRole.Leader : RaftRole.Follower, 1, "", "", 7, 7, 7, 1, 0, 0, null);

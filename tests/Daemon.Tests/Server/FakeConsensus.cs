@@ -96,6 +96,8 @@ internal sealed class FakeConsensus(StateStore store, ISnapshotStore snapshots) 
     /// <summary>The number of accepted proposals, used to prove that rejected RPCs do not reach the log.</summary>
     public int Proposals { get; private set; }
 
+    public bool HasLease => Status.Role == RaftRole.Leader;
+
     public bool HasPendingProposals { get; set; }
 
     /// <summary>Runs once, just before the next proposal is applied, to simulate a concurrent write.</summary>

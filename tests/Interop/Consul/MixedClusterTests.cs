@@ -41,6 +41,25 @@ public sealed class MixedClusterTests
         }
     }
 
+    /// <summary>Consul is the only server with data, so it must win with a vote whose reply has a key that it does not know.</summary>
+    [PeerFact(ConsulAgent.Name)]
+    public async Task Consul_ignores_that_a_vote_is_unproven()
+    {
+        using MixedServer consul = MixedServer.Launch("consul", ours: false, join: null, multiplier: 1),
+            wiped = MixedServer.Launch("wiped", ours: true, consul.LanAddress, multiplier: 3),
+            lost = MixedServer.Launch("lost", ours: true, consul.LanAddress, multiplier: 3);
+        List<MixedServer> servers = [consul, wiped, lost];
+        await LeaderAsync(servers);
+        await WriteAsync(servers, "before");
+        await SameAsync(servers);
+        foreach (MixedServer server in servers) await server.KillAsync();
+
+        consul.Restart(wiped: false);
+        wiped.Restart(wiped: true);
+
+        await Until.True(() => wiped.PutAsync("/v1/kv/after", "1"), "a write", s_deadline);
+    }
+
     private static async Task PassAsync(List<MixedServer> servers)
     {
         MixedServer odd = servers[0];

@@ -13,8 +13,9 @@ internal sealed partial class Chaos
         if (shape.ReusesAddresses && (shape.Spares > 0 || shape.IsMixed || shape.ChangesMembers))
             throw new NotSupportedException($"shape {shape}: a cannot be combined with spares, m or x");
         // With older peers, a server that moves during a term can be counted at both addresses, so all servers restart together.
-        if (shape.ReusesAddresses) Add(shape.HasOlderPeers ? 10 : 3, () => ExchangeAddresses(restartsAll: true));
-        if (shape is { ReusesAddresses: true, HasOlderPeers: false })
+        bool movesData = shape is { ReusesAddresses: true, WipesDisks: false };
+        if (movesData) Add(shape.HasOlderPeers ? 10 : 3, () => ExchangeAddresses(restartsAll: true));
+        if (movesData && !shape.HasOlderPeers)
         {
             Add(6, () => TakeOverAddress(_cluster.Pick(), _cluster.Pick()));
             Add(3, () => WithLeader(leader => TakeOverAddress(leader, _cluster.Pick())));
@@ -30,7 +31,7 @@ internal sealed partial class Chaos
 
         if (shape.WipesDisks)
         {
-            Add(6, () => Wipe(_cluster.Pick()));
+            Add(6, () => TryWipe(_cluster.Pick()));
             Add(6, () => WithLeader(leader => WipeBesideLaggard(leader, _cluster.Pick())));
             if (shape.ReusesAddresses) Add(8, () => WipeAndExchange(_cluster.Pick(), _cluster.Pick()));
         }
@@ -106,10 +107,10 @@ internal sealed partial class Chaos
         });
     }
 
-    private void Wipe(SimServer server)
+    private bool TryWipe(SimServer server)
     {
         Restart(server);
-        _diskLoss.TryWipe(server);
+        return _diskLoss.TryWipe(server);
     }
 
     /// <summary>Lets a server miss some entries. Then the leader stops for a long time, and other servers lose those entries.</summary>
@@ -121,16 +122,15 @@ internal sealed partial class Chaos
             if (_stopped) return;
             Crash(leader, TimeSpan.FromSeconds(6));
             foreach (SimServer server in _cluster.Servers.Where(server => server != leader && server != laggard && _random.Below(4) > 0))
-                Wipe(server);
+                TryWipe(server);
         });
     }
 
     /// <summary>Restarts two servers with empty disks, each at the address of the other.</summary>
     private void WipeAndExchange(SimServer first, SimServer second)
     {
+        if (!TryWipe(first) || !TryWipe(second)) return;
         (string firstAddress, string secondAddress) = (first.Address, second.Address);
-        Wipe(first);
-        Wipe(second);
         first.MoveTo(secondAddress);
         second.MoveTo(firstAddress);
     }

@@ -186,7 +186,22 @@ internal sealed class CommitLedger(SimCluster cluster)
         }
 
         if (server.Record.Role == RaftRole.Leader) _termsWithCommits.Add(_lines[(int)core.CommitIndex - 1].Term);
-        if (core.CommitIndex > known) CheckRightToCommit(server, core);
+        if (core.CommitIndex <= known) return;
+        CheckRightToCommit(server, core);
+        CheckLeases(server);
+    }
+
+    /// <summary>
+    /// Checks that no deposed leader, running or paused, still has its lease when a later leader commits. A voter that has just restarted
+    /// has forgotten the lease that it granted.
+    /// </summary>
+    private void CheckLeases(SimServer leader)
+    {
+        if (cluster.Servers.Any(server => cluster.Time.Now - server.StartedAt < SimCluster.Timings.Heartbeat)) return;
+        foreach (SimServer other in cluster.Servers.Where(other => other.IsLeader && other.Core.Term < leader.Record.Term))
+        {
+            if (other.Clock.Now < other.Core.LeaseEnd) throw new InvariantException($"{leader.Id} commits during the lease of {other.Id}");
+        }
     }
 
     /// <summary>
@@ -207,8 +222,6 @@ internal sealed class CommitLedger(SimCluster cluster)
             if (HasStored(cluster.Find(member.Id)!)) holders++;
         }
 
-        // A wiped server replies for its predecessor, even while no configuration lists it.
-        if (cluster.Shape is { WipesDisks: true, ReusesAddresses: true }) holders = cluster.Servers.Count(HasStored);
         if (holders < (voters / 2) + 1)
         {
             throw new InvariantException($"{server.Id} commits entry {index} of term {term}, on the disks of {holders} of {voters} voters");

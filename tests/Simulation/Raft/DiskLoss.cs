@@ -32,14 +32,16 @@ internal sealed class DiskLoss(SimCluster cluster, SeededRandom random)
     /// Empties the disk of a server that is down, if one other server has its term and every committed entry. Does nothing while a running
     /// server could still count on what this one forgets: a candidate on its vote, or a deposed leader on its ignorance of the later term.
     /// </summary>
-    public void TryWipe(SimServer server)
+    public bool TryWipe(SimServer server)
     {
         ulong term = server.Disk.HardState.Term;
         bool hasSurvivor = cluster.Servers.Any(other =>
             other != server && other.Disk.HardState.Term >= term && cluster.Ledger.IsHeldBy(other.Disk));
         bool isCountedOn = cluster.Servers.Any(other =>
             other.IsUp && (other.Core.Role == RaftRole.Candidate || (other.IsLeader && other.Core.Term < term)));
-        if (hasSurvivor && !isCountedOn) server.Wipe();
+        if (!hasSurvivor || isCountedOn) return false;
+        server.Wipe();
+        return true;
     }
 
     /// <summary>

@@ -40,8 +40,8 @@ internal static class Membership
             ? AdditionRules.Decide(configuration, first.Id, first.Address)
             : AdditionRules.Decide(configuration, server.Id, address);
         if (plan.Change is null || plan.Removals.Contains(leader.Id)) return false;
-        // An older peer would keep replying for a voter after its own removal.
-        if (plan.Removals.Count > 0 && cluster.Shape.HasOlderPeers) return false;
+        // An older peer, or a server that is wiped later, would reply for a voter after its own removal.
+        if (plan.Removals.Count > 0 && (cluster.Shape.HasOlderPeers || cluster.Shape.WipesDisks)) return false;
         leader.Change(plan.Removals is [{ } id, ..] ? new ConfigurationChange(ConfigurationChangeKind.Remove, id, "") : plan.Change);
         return true;
     }

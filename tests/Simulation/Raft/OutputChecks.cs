@@ -127,8 +127,8 @@ internal sealed class OutputChecks(SimCluster cluster)
     private void CheckHandOver(SimServer server, string targetId)
     {
         if (!server.Core.Latest.Configuration.IsVoter(targetId)) throw new InvariantException($"{server.Id} hands over to {targetId}, not a voter");
-        // An older peer may have acknowledged the entries in the target's name.
-        if (cluster.Shape.HasOlderPeers) return;
+        // An older peer or a wiped server may have acknowledged the entries in the target's name.
+        if (cluster.Shape is { HasOlderPeers: true } or { WipesDisks: true, ReusesAddresses: true }) return;
         ulong term = server.Core.LastTerm;
         SimServer target = cluster.Find(targetId)!;
         if (!target.Disk.HeldOnce(server.Core.LastIndex, term) && server.Core.LastIndex > target.Record.LostIndex)

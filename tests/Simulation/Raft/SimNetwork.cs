@@ -123,6 +123,7 @@ internal sealed class SimNetwork(SimCluster cluster, SeededRandom random, Seeded
         // Consul's last index covers only the entries that it has stored.
         if (responder.IsForeign && call.Request is AppendRequest { Heartbeat: true } && response is AppendResponse heartbeat)
             response = heartbeat with { LastLog = responder.Core.DurableIndex };
+        if (call.Sender.IsForeign && response is VoteResponse vote) response = vote with { IsUnproven = false };
         Carry(responder, call.Sender, () => Finish(call, responder, response));
     }
 

@@ -34,7 +34,7 @@ internal sealed partial class SimServer
     /// <summary>The server's current address. No two servers have one address at the same time.</summary>
     public string Address { get; private set; }
 
-    /// <summary>Whether the server lacks pre-vote support: it neither sends nor handles pre-vote requests.</summary>
+    /// <summary>Whether the server acts like Consul: it neither sends nor handles pre-votes, and knows no unproven votes.</summary>
     public bool IsForeign => _cluster.Shape.IsMixed && Number % 2 == 1;
 
     public SimDisk Disk { get; } = new();
@@ -100,6 +100,7 @@ internal sealed partial class SimServer
         Life++;
         SimMachine machine = new();
         RecoveredState state = new Recovery(Disk, Disk, machine, NullLogger.Instance).Run();
+        if (IsForeign) state = state with { HardState = state.HardState with { IsUnproven = false } };
         // The wall clock only timestamps entries, so a jump between restarts must be harmless.
         DateTime epoch = DateTime.UnixEpoch.AddSeconds(_cluster.Random.Below(1_000_000_000));
         RaftCoreSettings settings = new(Id, Address, SimCluster.Timings, MaxAppendEntries: 4, _cluster.Random.NextUInt64(), epoch);

@@ -9,7 +9,8 @@ namespace Consul.Fast.Simulation.Tests.Raft;
 internal sealed record SimShape(int Voters, int Spares = 0, bool ChangesMembers = false, bool IsMixed = false, bool Restores = false)
 {
     /// <summary>The shapes that run by default.</summary>
-    public static readonly string[] All = ["1+0", "3+0", "5+0", "2+2m", "3+2m", "3+0x", "3+0r", "3+0as", "5+0a", "5+0ao", "3+0xds", "5+0d"];
+    public static readonly string[] All =
+        ["1+0", "3+0", "5+0", "2+2m", "3+2m", "3+0x", "3+0r", "3+0as", "5+0a", "5+0ao", "3+0xds", "5+0d", "3+0w", "5+0w", "3+0aw"];
 
     /// <summary>The shapes to run: those in the <c>RAFT_SHAPE</c> environment variable, or all by default.</summary>
     public static string[] Chosen => Environment.GetEnvironmentVariable("RAFT_SHAPE") is { Length: > 0 } some ? some.Split(',') : All;

@@ -12,6 +12,23 @@ public sealed class FasterRaftLogTests : IDisposable
 
     public void Dispose() => _directory.Dispose();
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Unproven_flag_survives_a_reset_and_a_restart(bool isUnproven)
+    {
+        using (var log = Open(_directory.Path))
+        {
+            log.SetHardState(new HardState(1, 0, "", !isUnproven));
+            log.SetHardState(new HardState(2, 2, "a:1", isUnproven));
+            log.Reset();
+            log.Sync();
+        }
+
+        using var reopened = Open(_directory.Path);
+        Assert.Equal(new HardState(2, 2, "a:1", isUnproven), reopened.HardState);
+    }
+
     [Fact]
     public void New_log_is_empty()
     {

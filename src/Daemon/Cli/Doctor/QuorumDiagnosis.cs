@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Consul.Fast.Consensus.Core;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Text;
 
@@ -27,11 +28,20 @@ internal sealed class QuorumDiagnosis(DoctorClient client, Diagnosis diagnosis, 
         }
 
         int reachable = voters.Count(static each => each.IsReachable), quorum = (voters.Length / 2) + 1;
+        int failureTolerance = reachable - quorum;
+        bool hasLeader = servers.Any(static each => each.Leader.Length > 0);
+        string[] unproven = [.. voters.Where(static each => each.IsUnproven).Select(static each => each.Name)];
         if (reachable < quorum)
         {
-            ReportLostQuorum(voters, reachable, quorum);
+            ReportLostQuorum(voters, $"{reachable} of {voters.Length} voters reachable, {quorum} required");
         }
-        else if (!servers.Any(static each => each.Leader.Length > 0))
+        else if (!hasLeader && !ElectionRule.IsWon(voters.Length, reachable, reachable - unproven.Length))
+        {
+            string absent = NameList.Format([.. voters.Where(static each => !each.IsReachable).Select(static each => each.Name)]);
+            ReportLostQuorum(voters, $"{NameList.Format(unproven)} started without data, so only {absent} may have the latest writes");
+            failureTolerance = -1;
+        }
+        else if (!hasLeader)
         {
             const string Message = "no leader, although a quorum of servers is reachable; check the server logs";
             diagnosis.AddCritical(Areas.Quorum, Message, remedies.FormatForAgent("monitor", "-log-level=DEBUG"));
@@ -41,16 +51,16 @@ internal sealed class QuorumDiagnosis(DoctorClient client, Diagnosis diagnosis, 
             await ConfirmVotersAsync(voters);
         }
 
-        foreach (SurveyedServer server in servers) CheckMembership(server, failureTolerance: reachable - quorum);
+        foreach (SurveyedServer server in servers) CheckMembership(server, failureTolerance);
         CheckReplication([.. servers.Where(static each => each.Error.Length == 0)]);
         string[] present = [.. electable.Where(static each => each.InRaft || each.IsAlive).Select(static each => each.Name)];
-        await new ServerCountDiagnosis(client, diagnosis, remedies).RunAsync(present, expectations, reachable - quorum);
+        await new ServerCountDiagnosis(client, diagnosis, remedies).RunAsync(present, expectations, failureTolerance);
     }
 
     /// <summary>Offers a recovery only if no missing voter is running, because a recovery discards what those voters have.</summary>
-    private void ReportLostQuorum(SurveyedServer[] voters, int reachable, int quorum)
+    private void ReportLostQuorum(SurveyedServer[] voters, string cause)
     {
-        string message = $"quorum lost, writes are unavailable: {reachable} of {voters.Length} voters reachable, {quorum} required";
+        string message = $"quorum lost, writes are unavailable: {cause}";
         string[] running = [.. voters.Where(static each => each.IsDisconnected).Select(static each => each.Name)];
         if (running.Length > 0)
         {

@@ -24,6 +24,8 @@ internal sealed class SurveyedServer(JsonElement item)
 
     public bool IsReachable { get; } = item.Flag("Answers");
 
+    public bool IsUnproven { get; } = item.Flag("Unproven");
+
     /// <summary>Whether RPCs to the server fail although it is running. Such a server must not be removed or abandoned.</summary>
     public bool IsDisconnected => !IsReachable && (IsAlive || TlsErrors.IsTls(Error));
 

@@ -47,6 +47,7 @@ internal sealed class OperatorRaftRecoverCommand : OperatorCommand
                 + "If that leader has just failed, try again in ten seconds");
         }
 
+        if (servers.Length == 0) return context.Fail("This server has no Raft data. Run the command against a surviving server");
         if (lost.Length == 0) return context.Fail("All servers are reachable and will elect a leader without recovery");
         context.Out.WriteLine(Describe(servers, lost));
         if (DescribePartitionRisk(lost) is { } warning) context.Out.WriteLine(warning);
@@ -75,7 +76,7 @@ internal sealed class OperatorRaftRecoverCommand : OperatorCommand
             string id = item.Text("ID"), node = item.Text("Node");
             return new Server(
                 id, node.Length > 0 ? node : id, item.Text("Address"), item.Flag("Answers"), item.Text("Error"), report.Text("Leader"),
-                report.Number("LastTerm"), report.Number("LastIndex"), Rounded(report.Text("LastContact")));
+                report.Number("LastTerm"), report.Number("LastIndex"), Rounded(report.Text("LastContact")), item.Flag("Unproven"));
         }),
     ];
 
@@ -86,9 +87,12 @@ internal sealed class OperatorRaftRecoverCommand : OperatorCommand
     private static string Describe(Server[] servers, Server[] lost)
     {
         List<string[]> rows = [["Node", "Address", "State", "Last Entry", "Last Contact"]];
-        rows.AddRange(servers.Select(static server => server.IsResponsive
-            ? new[] { server.Name, server.Address, "here", $"{server.LastIndex} of term {server.LastTerm}", server.LastContact }
-            : [server.Name, server.Address, $"lost: {server.Error}"]));
+        rows.AddRange(servers.Select(static string[] (server) => server switch
+        {
+            { IsResponsive: false } => [server.Name, server.Address, $"lost: {server.Error}"],
+            { IsUnproven: true, LastIndex: 0 } => [server.Name, server.Address, "here, without its data"],
+            _ => [server.Name, server.Address, "here", $"{server.LastIndex} of term {server.LastTerm}", server.LastContact],
+        }));
         Server[] here = [.. servers.Except(lost)];
         if (here.Length == 0) return TextTable.Columns(rows);
         Server first = here.OrderByDescending(static each => each.LastTerm).ThenByDescending(static each => each.LastIndex)
@@ -142,7 +146,7 @@ internal sealed class OperatorRaftRecoverCommand : OperatorCommand
 
     private sealed record Server(
         string Id, string Name, string Address, bool IsResponsive, string Error, string Leader, ulong LastTerm, ulong LastIndex,
-        string LastContact);
+        string LastContact, bool IsUnproven);
 
     private static bool IsConnectionRefused(string error) => error.EndsWith("connection refused", StringComparison.Ordinal);
 }

@@ -72,7 +72,12 @@ public sealed record IndexedNodeDump(
 /// <param name="LastIndex">The index of the last log entry.</param>
 /// <param name="LastTerm">The term of the last log entry.</param>
 [ConsulStruct]
-public sealed record RaftStats(string LastContact, ulong LastIndex, ulong LastTerm);
+public sealed record RaftStats(string LastContact, ulong LastIndex, ulong LastTerm)
+{
+    /// <inheritdoc cref="ServerCondition.Unproven"/>
+    [Field(OmitEmpty = true, OmitEmptyInMsgPack = true)]
+    public bool Unproven { get; init; }
+}
 
 [ConsulStruct("RaftConfigurationResponse")]
 public sealed record RaftConfiguration([property: Field(EmptyAsNil = true)] IReadOnlyList<RaftConfigurationServer> Servers, ulong Index)

@@ -110,6 +110,7 @@ internal static class OperatorMethods
     {
         Access = ReadOperator<IReadOnlyList<ServerCondition>>(),
         IsServedWhileFenced = true,
+        NeedsRaftData = true,
         RateClass = RequestClass.Exempt,
     };
 
@@ -120,6 +121,7 @@ internal static class OperatorMethods
     {
         Access = new("operator:write") { Allows = static (authorizer, _) => authorizer.MayWrite(AccessResource.Operator) },
         IsServedWhileFenced = true,
+        NeedsRaftData = true,
         Audit = static (log, request, _) =>
         {
             foreach (string id in request.GivenUp) log.Add("abandon", "server", id);

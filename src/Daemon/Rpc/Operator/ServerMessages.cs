@@ -134,6 +134,10 @@ public sealed record ServerCondition
     /// <summary>Whether the server responded to the RPC, even if only with an error.</summary>
     public bool Answers { get; init; }
 
+    /// <summary>Whether the server started without Raft data, and has not caught up with a leader since. Absent if false.</summary>
+    [Field(OmitEmpty = true, OmitEmptyInMsgPack = true)]
+    public bool Unproven { get; init; }
+
     /// <summary>Why there is no report; empty when there is one.</summary>
     public string Error { get; init; } = "";
 

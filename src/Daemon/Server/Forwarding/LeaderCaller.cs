@@ -35,7 +35,7 @@ internal sealed class LeaderCaller(LeaderRoute route, RpcPool pool, TimeSpan hol
         for (int moves = 0; ; request = retry.Renew(request))
         {
             ulong seen = route.Changes.Version;
-            RouteStep step = route.Next(isRead);
+            RouteStep step = await route.NextConfirmedAsync(isRead);
             string? error = step.Error;
             long sentAt = time.GetTimestamp();
             if (step.IsHere)
@@ -84,8 +84,11 @@ internal sealed class LeaderCaller(LeaderRoute route, RpcPool pool, TimeSpan hol
     {
         var held = new HoldTimer(hold, time);
         RouteStep step;
-        for (ulong seen = route.Changes.Version; (step = route.Next(isRead: false)).Error is { } error; seen = route.Changes.Version)
+        while (true)
         {
+            ulong seen = route.Changes.Version;
+            step = await route.NextConfirmedAsync(isRead: false);
+            if (step.Error is not { } error) break;
             if (!await WaitAsync(step, seen, held, CancellationToken.None)) return RpcResult<TReply>.Fail(error);
         }
 

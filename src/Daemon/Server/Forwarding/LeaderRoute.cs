@@ -54,11 +54,13 @@ internal sealed class LeaderRoute(
 
     /// <summary>Returns whether a read can be served locally without waiting.</summary>
     /// <param name="allowStale">Whether any server that has caught up at least once since startup may serve the read.</param>
-    public bool ServesReadNow(bool allowStale) =>
-        FenceReason is null && ((allowStale && gate.CanServeStale) || (gate.IsCurrent && !server.IsLeaving));
+    public bool ServesReadNow(bool allowStale) => FenceReason is null && ((allowStale && gate.CanServeStale) || ServesWriteNow);
 
-    /// <summary>Whether a write can be handled locally without waiting.</summary>
-    public bool ServesWriteNow => gate.IsCurrent && !server.IsLeaving;
+    /// <summary>
+    /// Whether a write can be handled locally without waiting. It needs the lease too, because some writes, such as the renewal of a
+    /// session or the signing of a certificate, succeed without a commit.
+    /// </summary>
+    public bool ServesWriteNow => gate.IsCurrent && !server.IsLeaving && server.Consensus.HasLease;
 
     /// <summary>
     /// Returns the next routing step for an RPC for which <see cref="ServesReadNow"/> or <see cref="ServesWriteNow"/> was false.
@@ -83,6 +85,16 @@ internal sealed class LeaderRoute(
     }
 
     /// <summary>
+    /// Like <see cref="Next"/>, but a leader without a lease first confirms its leadership with a quorum. It may have been replaced while
+    /// it was frozen, and would then serve old values and accept deleted tokens.
+    /// </summary>
+    public ValueTask<RouteStep> NextConfirmedAsync(bool isRead)
+    {
+        RouteStep step = Next(isRead);
+        return step.IsHere && !server.Consensus.HasLease ? ConfirmAsync() : new(step);
+    }
+
+    /// <summary>
     /// Returns the routing step for a snapshot. A new leader only has to apply its log first, because a restore may be the remedy for a
     /// leader that cannot establish leadership.
     /// </summary>
@@ -92,6 +104,10 @@ internal sealed class LeaderRoute(
         if (step.Error is null || step.IsFinal || !gate.IsLeader) return step;
         return (await server.Consensus.BarrierAsync()).Error is { } error ? RouteStep.Reject(error) : RouteStep.Here;
     }
+
+    /// <summary>Needs no timeout, because a leader that reaches no quorum steps down.</summary>
+    private async ValueTask<RouteStep> ConfirmAsync() =>
+        await server.Consensus.VerifyLeaderAsync() is null ? RouteStep.Here : RouteStep.Wait(RpcErrors.NoLeader);
 
     private RpcServerAddress GetAddress(ServerTags leader)
     {

@@ -28,7 +28,7 @@ internal sealed class ReadIndexCaller(IServerContext server, LeaderRoute route, 
     public async ValueTask<ReadVerdict?> RunAsync(ulong seen)
     {
         ulong term = server.Consensus.Status.Term;
-        RouteStep step = route.Next(isRead: true);
+        RouteStep step = await route.NextConfirmedAsync(isRead: true);
         if (step.IsHere) return ReadVerdict.Confirmed;
         if (step.IsFinal) return ReadVerdict.Forward;
         if (step.Leader is not { } leader) return ReadVerdict.Fail(step.Error!);

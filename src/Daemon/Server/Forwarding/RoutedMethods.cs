@@ -10,13 +10,16 @@ namespace Consul.Fast.Daemon.Server.Forwarding;
 /// <param name="limiter">Rate limits this agent's own RPCs. Null when routing RPCs from other agents.</param>
 /// <param name="requests">Rate limits all RPCs that this server receives.</param>
 /// <param name="follower">Serves blocking queries while this server is not the leader. Null to forward them.</param>
+/// <param name="relay">Passes on the methods that need Raft data while this server has none. Null to handle them here.</param>
 internal sealed class RoutedMethods(
     MethodTable local, LeaderCaller leader, DatacenterCaller others, PrimaryRouting acl, RpcLimiter? limiter, RequestLimiter requests,
-    FollowerQueries? follower = null) : IMethodBinder
+    FollowerQueries? follower = null, EmptyServerRelay? relay = null) : IMethodBinder
 {
     public Func<TRequest, ValueTask<RpcResult<TReply>>> Bind<TRequest, TReply>(ServiceMethod<TRequest, TReply> method)
     {
-        Func<TRequest, ValueTask<RpcResult<TReply>>> service = local.Bind(method), handler = leader.Route.Writes.Wrap(method, service);
+        Func<TRequest, ValueTask<RpcResult<TReply>>> service = local.Bind(method);
+        if (method.NeedsRaftData && relay is not null) service = relay.Wrap(method, service);
+        Func<TRequest, ValueTask<RpcResult<TReply>>> handler = leader.Route.Writes.Wrap(method, service);
         return new Routed<TRequest, TReply>(
             method, handler, leader.Route.Writes.Wrap(method, service, RerouteAsync), leader, others, acl, limiter, requests,
             FollowerQueries.Supports(method) ? follower : null).CallAsync;

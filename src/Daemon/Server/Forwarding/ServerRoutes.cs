@@ -45,11 +45,12 @@ internal sealed class ServerRoutes : IAsyncDisposable
         _rounds = new ReadIndexLoop(readIndex, route, server.Config.Server.RpcHoldTimeout, server.Time);
         _roundsTask = BackgroundTask.SuperviseAsync("read index", _rounds.RunAsync, server.Time, logger, _stopping.Token);
         var follower = new FollowerQueries(_rounds, gate, server.Time);
+        var relay = new EmptyServerRelay(server, servers, pool);
         Own = AuditedServices.Wrap(Services(_limiter), audit, server.Tokens);
         Others = AuditedServices.Wrap(Services(limiter: null), audit, server.Tokens);
 
         RpcServices Services(RpcLimiter? limiter) =>
-            new(_timings.Wrap(new RoutedMethods(local, leader, others, server.Acl, limiter, requests, follower)),
+            new(_timings.Wrap(new RoutedMethods(local, leader, others, server.Acl, limiter, requests, follower, relay)),
                 new RoutedSnapshots(route, archives, snapshots, remoteArchives, limiter));
     }
 

@@ -95,9 +95,10 @@ internal sealed class ClusterImport(ServerContext server) : IAsyncDisposable
     private async Task RunAsync(ImportAgreement agreement, CancellationToken stop)
     {
         _commit ??= await AgreeAsync(agreement, stop);
+        ConsulPosition origin;
         try
         {
-            ConsulPosition origin = await _commit();
+            origin = await _commit();
             _commit = () => Task.FromResult(origin);
             AnnounceMembership(origin);
         }
@@ -109,7 +110,7 @@ internal sealed class ClusterImport(ServerContext server) : IAsyncDisposable
 
         server.Raft.Fence.SetImportWait(null);
         // The cluster is down until the election, which only the importer can win.
-        await server.Raft.Node.StartAsync(bootstrap: null, campaignsEarly: _isImporter);
+        await server.Raft.Node.StartAsync(bootstrap: null, campaignsEarly: _isImporter, ConsulImport.GetInitialTerm(origin));
     }
 
     private async Task<Func<Task<ConsulPosition>>> AgreeAsync(ImportAgreement agreement, CancellationToken stop)

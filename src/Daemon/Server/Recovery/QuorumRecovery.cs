@@ -1,5 +1,6 @@
 using System.Net;
 using Consul.Fast.Consensus;
+using Consul.Fast.Consensus.Core;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
@@ -38,9 +39,12 @@ internal sealed class QuorumRecovery(
             return $"nothing to recover: {GetName(following)} reports a leader at {following.Report.Leader}";
         // A server with a superseded cluster ID is fenced and does not vote. An interrupted recovery can leave survivors in that state.
         int voters = members.Count(static each => each.Voter);
-        int present = members.Count(static each => each is { Voter: true, Answers: true, Report.GivenUp: false });
-        if (present > voters / 2) return $"{present} of {voters} servers are reachable and will elect a leader without recovery";
-        if (members.FirstOrDefault(static each => each.Answers && each.Error.Length > 0) is { } strange)
+        ServerCondition[] present = [.. members.Where(static each => each is { Voter: true, Answers: true, Report.GivenUp: false })];
+        if (ElectionRule.IsWon(voters, present.Length, present.Count(static each => !each.Unproven)))
+            return $"{present.Length} of {voters} servers are reachable and will elect a leader without recovery";
+        if (members.Count == 0) return "this server has no Raft data, and reaches no server that has";
+        // A server without data cannot resolve the token. It has nothing to contribute, and joins the recovered cluster as a new server.
+        if (members.FirstOrDefault(static each => each is { Answers: true, Unproven: false, Error.Length: > 0 }) is { } strange)
             return $"{GetName(strange)} is reachable but cannot take part in the recovery: {strange.Error}";
         if (members.FirstOrDefault(static each => !each.Answers && each.Status == "alive") is { } silent)
         {
@@ -56,7 +60,7 @@ internal sealed class QuorumRecovery(
 
     /// <summary>Returns the survivor with the newest log, which contains every entry that any survivor knows to be committed.</summary>
     internal static ServerCondition Newest(IEnumerable<ServerCondition> members) => members
-        .Where(static each => each.Answers)
+        .Where(static each => each is { Answers: true, Error: "" })
         .OrderByDescending(static each => each.Report.LastTerm).ThenByDescending(static each => each.Report.LastIndex)
         .ThenBy(static each => each.ReadReplica).ThenBy(static each => each.Id, StringComparer.Ordinal).First();
 

@@ -137,8 +137,19 @@ internal sealed class ServerSurvey(
     private async Task<ServerCondition> QueryAsync(
         ServerCondition known, RpcServerAddress? address, string token, CancellationToken deadline)
     {
-        if (known.Id == config.Node.Id) return known with { Answers = true, Report = await ReportAsync() };
+        if (known.Id == config.Node.Id)
+            return known with { Answers = true, Unproven = server.Consensus.Status.IsUnproven, Report = await ReportAsync() };
         if (address is null) return known with { Error = $"{known.Address} is not a valid address" };
+        ServerCondition found = await FetchReportAsync(known, address, token, deadline);
+        if (!found.Answers) return found;
+        // A server without data cannot resolve the token, and this RPC needs none.
+        RpcResponse<RpcResult<RaftStats>> stats = await pool.CallAsync(address, StatusMethods.RaftStats.Call, default, deadline);
+        return found with { Unproven = stats.IsSuccess && stats.Value.Value.Unproven };
+    }
+
+    private async Task<ServerCondition> FetchReportAsync(
+        ServerCondition known, RpcServerAddress address, string token, CancellationToken deadline)
+    {
         var request = new DcSpecificRequest { Datacenter = config.Node.Datacenter, Token = token };
         DateTimeOffset startedAt = server.Time.GetUtcNow();
         RpcResponse<RpcResult<ServerReport>> response =

@@ -64,6 +64,9 @@ internal sealed class ConsulImport : IDisposable
     /// <summary>The highest state level that this server allows.</summary>
     public int HighestLevel => Math.Min(_config.Server.MaxStateLevel ?? int.MaxValue, StateFeature.SupportedLevel);
 
+    /// <summary>Returns the term of an imported state. It wins an election against the log of any Consul server that returns.</summary>
+    public static ulong GetInitialTerm(ConsulPosition origin) => origin.Term + 1;
+
     /// <summary>Reads no file of Consul. Call after <see cref="ImportCheck.Run"/>, which rejects a damaged record.</summary>
     public static ImportStage GetStage(AgentConfig config) =>
         ServerStorage.IsOnDisk(config) ? DataLayout.GetStage(config.Node.DataDir) : ImportStage.None;
@@ -88,8 +91,7 @@ internal sealed class ConsulImport : IDisposable
         if (!_storage.HasData)
         {
             await RecordAsync(ImportStatus.Importing, _config.Node.Id, Position);
-            // With a higher term, the state wins an election against the log of any Consul server that returns.
-            await _snapshot.StoreAsync(_storage, servers, Position.Term + 1, level);
+            await _snapshot.StoreAsync(_storage, servers, GetInitialTerm(Position), level);
         }
 
         await RecordAsync(ImportStatus.Imported, _config.Node.Id, Position);

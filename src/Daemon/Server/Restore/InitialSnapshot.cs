@@ -103,11 +103,9 @@ internal sealed class InitialSnapshot : IDisposable
 
     private async Task WriteAsync(ServerStorage storage, ClusterConfiguration configuration, ulong term, int level)
     {
-        if (storage.Log.HardState.Term < term)
-        {
-            storage.Log.SetHardState(new HardState(term, 0, ""));
-            storage.Log.Sync();
-        }
+        HardState voted = storage.Log.HardState;
+        storage.Log.SetHardState(voted.Term < term ? new HardState(term, 0, "") : voted with { IsUnproven = false });
+        storage.Log.Sync();
 
         using DowngradedState state = OpenState();
         using var leveled = new StateWithMetadata(state, StateWithMetadata.CreateLevelEntries(() => level));

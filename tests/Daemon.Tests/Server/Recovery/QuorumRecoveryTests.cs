@@ -29,6 +29,17 @@ public sealed class QuorumRecoveryTests
     }
 
     [Fact]
+    public void Server_without_data_does_not_prevent_a_recovery()
+    {
+        ServerCondition wiped = Present("b") with { Unproven = true, Error = "No cluster leader", Report = new ServerReport() };
+        Assert.Null(QuorumRecovery.FindError([Present("a"), wiped, Lost("c")], ["c"]));
+        Assert.Equal(
+            "3 of 3 servers are reachable and will elect a leader without recovery",
+            QuorumRecovery.FindError([Present("a"), wiped, wiped with { Id = "c" }], []));
+        Assert.Equal("this server has no Raft data, and reaches no server that has", QuorumRecovery.FindError([], []));
+    }
+
+    [Fact]
     public void Interrupted_recovery_can_be_retried()
     {
         ServerCondition fenced = Present("b") with { Report = new ServerReport { GivenUp = true } };

@@ -9,8 +9,10 @@ internal static class Defects
     private const string Addressee = "AddresseeRule.cs";
     private const string Core = "RaftCore.cs";
     private const string Election = "RaftCore.Election.cs";
+    private const string ElectionRule = "ElectionRule.cs";
     private const string Follower = "RaftCore.Follower.cs";
     private const string Leader = "RaftCore.Leader.cs";
+    private const string Lease = "RaftCore.Lease.cs";
     private const string PreVote = "RaftCore.PreVote.cs";
     private const string Replication = "RaftCore.Replication.cs";
     private const string Replies = "RaftCore.Replies.cs";
@@ -37,13 +39,39 @@ internal static class Defects
             "if (!IsUpToDate(request.LastLogIndex, request.LastLogTerm)) return false;",
             "",
             "3+0x"),
-        new("Half of the votes are enough", Election,
-            "votes >= (ConfigurationRules.CountVoters(Latest.Configuration) / 2) + 1;",
-            "votes >= (ConfigurationRules.CountVoters(Latest.Configuration) + 1) / 2;",
+        new("Half of the votes are enough", ElectionRule,
+            "grants > voters / 2 &&",
+            "grants >= voters / 2 &&",
             "4+0"),
+        new("Unproven votes count like others", ElectionRule,
+            "2 * provenGrants >= voters",
+            "2 * grants >= voters",
+            "3+0w"),
+        new("Wiped servers cannot elect their survivor", ElectionRule,
+            " || grants == voters",
+            "",
+            "3+0w"),
+        new("A vote proves a server", Election,
+            "state with { VoteTerm = request.Term, VotedFor = request.Candidate }",
+            "new HardState(Term, request.Term, request.Candidate)",
+            "3+0w"),
+        new("A part of the committed entries proves a server", Core,
+            "if (gate.Commit > CommitIndex) CommitUpTo(now, gate.Commit);",
+            "if (gate.Commit > CommitIndex) CommitUpTo(now, gate.Commit);\n_log.MarkProven();",
+            "3+0w"),
+        new("A wiped server stops replying for its predecessor once it is listed", Addressee,
+            "return addressee == _predecessor;",
+            "return false;",
+            "3+0aw"),
+        new("A lease outlasts a transfer", Lease,
+            " && !IsTransferring",
+            ""),
+        new("A lease lasts as long as a follower's election timeout", Lease,
+            "sentAt + _settings.Timings.LeaderLease;",
+            "sentAt + (2 * _settings.Timings.Heartbeat);"),
         new("A question before a candidacy raises the term", PreVote,
-            "Reply(token, new PreVoteResponse(Term, WouldVote(now, request)));",
-            "if (request.Term > Term) BecomeFollower(now, request.Term);\n        Reply(token, new PreVoteResponse(Term, WouldVote(now, request)));"),
+            "Reply(token, new PreVoteResponse(",
+            "if (request.Term > Term) BecomeFollower(now, request.Term);\n        Reply(token, new PreVoteResponse("),
         new("An entry of an earlier term is committed by counting", Leader,
             "if (index <= CommitIndex || index < _termStart) return;",
             "if (index <= CommitIndex) return;"),

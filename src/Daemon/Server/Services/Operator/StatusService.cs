@@ -40,6 +40,7 @@ internal sealed class StatusService(IServerContext server)
         // Consul and earlier releases promote every healthy non-voter. Without its term, a read replica never appears healthy to them.
         bool hidesTerm = server.Config.Server.ReadReplica
             && server.FindServer(status.LeaderId) is not { MaxStateLevel: >= ReadReplicaLevel };
-        return new(RpcResult<RaftStats>.Ok(new RaftStats(contact, status.LastLogIndex, hidesTerm ? 0 : status.LastLogTerm)));
+        var stats = new RaftStats(contact, status.LastLogIndex, hidesTerm ? 0 : status.LastLogTerm) { Unproven = status.IsUnproven };
+        return new(RpcResult<RaftStats>.Ok(stats));
     }
 }

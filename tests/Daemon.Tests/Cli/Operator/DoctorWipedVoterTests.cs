@@ -1,0 +1,24 @@
+using static Consul.Fast.Daemon.Tests.Cli.DoctorStubs;
+
+namespace Consul.Fast.Daemon.Tests.Cli;
+
+public sealed class DoctorWipedVoterTests
+{
+    [Fact]
+    public async Task Election_that_waits_for_an_absent_server_names_it_and_the_recovery()
+    {
+        using StubAgent agent = CreateAgent(
+            """{"ID":"a","Node":"s1","Status":"alive","InRaft":true,"Voter":true,"Answers":true,"Report":{"LastIndex":9}}""",
+            """{"ID":"b","Node":"s2","Status":"alive","InRaft":true,"Voter":true,"Answers":true,"Unproven":true,"Report":{}}""",
+            """{"ID":"c","Node":"s3","Status":"failed","InRaft":true,"Voter":true,"Answers":false,"Error":"refused"}""");
+
+        CliRun run = await agent.Run("doctor", "-only=quorum");
+
+        Assert.Equal(2, run.Exit);
+        Assert.Matches(
+            @"CRITICAL +quorum: quorum lost, writes are unavailable: s2 started without data, so only s3 may have the latest writes\. "
+            + @"Start the missing servers\..*\n +\$ consul-fast operator raft recover\n",
+            run.Out);
+        Assert.DoesNotContain("remove-peer", run.Out, StringComparison.Ordinal);
+    }
+}
