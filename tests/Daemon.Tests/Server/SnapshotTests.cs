@@ -3,9 +3,13 @@ using System.Text;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Server;
 using Consul.Fast.Daemon.Server.Services;
 using Consul.Fast.Daemon.Tests.Cli;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.Snapshots;
+using Consul.Fast.Storage.State;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Server;
@@ -233,6 +237,32 @@ public sealed class SnapshotTests : IAsyncLifetime
         Assert.Equal((200, ""), Both(await _server.PutAsync("/v1/snapshot", await File.ReadAllBytesAsync(file))));
         Assert.Equal((0, 200), (_server.Levels.Level, (await _server.GetAsync("/v1/config/service-defaults/web")).Status));
         folder.Delete(recursive: true);
+    }
+
+    [Theory]
+    [InlineData("/v1/snapshot")]
+    [InlineData("/v1/snapshot?stale")]
+    public async Task Archive_has_the_results_of_keys_but_not_those_of_agents(string target)
+    {
+        await _server.Levels.RaiseAsync(WriteId.Feature, RaiseCause.Write);
+        WriteId[] ids = [new() { Low = 1 }, new() { Low = 2, MayBeApplied = true }, new() { Low = 3, Fingerprint = 1 }];
+        foreach (WriteId id in ids)
+            await _server.Commands.ProposeAsync(new KvsRequest { Op = KvsOp.Set, DirEnt = new DirEntry { Key = [1] }, WriteId = id });
+        int level = _server.Levels.Level;
+
+        byte[] archive = await _server.Http.Client.GetByteArrayAsync(new Uri(target, UriKind.Relative));
+
+        using ReadSnapshot saved = await SnapshotArchive.ReadAsync(new MemoryStream(archive), Path.GetTempPath());
+        Assert.Equal((false, false, true, 0), Load(saved.State));
+        await using Stream stored = _server.Snapshots.Open(_server.Snapshots.List()[0]);
+        Assert.Equal((true, true, true, level), Load(stored));
+
+        (bool Automatic, bool Retried, bool Keyed, int Level) Load(Stream state)
+        {
+            _server.Store.Restore(state);
+            WriteResults results = _server.Store.WriteResults;
+            return (results.Contains(ids[0]), results.Contains(ids[1]), results.Contains(ids[2]), _server.Store.Current.Level);
+        }
     }
 
     private async Task<byte[]> SaveAsync() => await _server.Http.Client.GetByteArrayAsync(new Uri("/v1/snapshot", UriKind.Relative));

@@ -38,6 +38,7 @@ internal sealed class RecordDowngrade(int level, Action<object>? observer)
     /// <returns>The record to restore, valid until the next call; empty to leave the record out.</returns>
     public ReadOnlySpan<byte> Apply(CommandType type, ReadOnlySpan<byte> record) => _newer.Skips(type, record) ? default : type switch
     {
+        _ when ArchivedState.Omits(type, record) => default,
         CommandType.Kvs or CommandType.Tombstone when !UnknownFields.Find(record, s_emptyKvEntry).Any => record,
         CommandType.Index or CommandType.AclBootstrap or CommandType.ChunkingState => record,
         // These records need more than the removal of fields.
@@ -104,7 +105,6 @@ internal sealed class RecordDowngrade(int level, Action<object>? observer)
     {
         var reader = new MsgPackReader(record);
         string key = SystemMetadataEntryCodec.Read(ref reader).Key.ToLowerInvariant();
-        if (!reader.Failed && key is SystemMetadataEntry.StateLevel or SystemMetadataEntry.RestoreGrace) return default;
         // After a move back, Consul retains these entries without using them. They would make its snapshots count as our own backups.
         if (!reader.Failed && _isSavedByConsul && key is SystemMetadataEntry.ClusterId or SystemMetadataEntry.PeeringsPausedThrough)
             return default;
@@ -118,13 +118,12 @@ internal sealed class RecordDowngrade(int level, Action<object>? observer)
         return Convert(record, "system metadata", SystemMetadataEntryCodec.Read, SystemMetadataEntryCodec.Write);
     }
 
-    /// <summary>Keeps idempotency keys if the level allows it. The results of agents' own IDs are of no use after a restore.</summary>
+    /// <summary>Keeps idempotency keys if the level allows it.</summary>
     private ReadOnlySpan<byte> ConvertWriteResult(ReadOnlySpan<byte> record)
     {
         var reader = new MsgPackReader(record);
         WriteResult row = WriteResultCodec.Read(ref reader);
         if (reader.Failed) return record;
-        if (row.Fingerprint == 0) return default;
         if (level < WriteId.Level)
         {
             _newer.Skip($"skipped {{count}} {WriteId.FeatureName} that need state level {WriteId.Level}");

@@ -7,6 +7,7 @@ using Consul.Fast.Daemon.Server.Restore;
 using Consul.Fast.Net;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.Snapshots;
+using Consul.Fast.Storage.State;
 using Consul.Fast.Storage.State.Downgrade;
 using Microsoft.Extensions.Logging;
 
@@ -92,12 +93,12 @@ internal sealed class SnapshotService(
         Stream? state = null;
         try
         {
-            state = snapshots.Open(snapshot);
-            await using Stream trial = snapshots.Open(snapshot);
+            state = new ArchivedState(snapshots.Open(snapshot));
+            await using var trial = new ArchivedState(snapshots.Open(snapshot));
             step = PackingStream.Failed;
-            // Read the snapshot through once, because corruption can be reported as an error only before the first byte is sent.
+            // Read the snapshot through once, because the archive starts with its size, and a later error could not be reported.
             await _reads.RunAsync(() => trial.CopyTo(Stream.Null));
-            return (new PackingStream(snapshot, state, logger), null);
+            return (new PackingStream(snapshot with { Size = trial.BytesRead }, state, logger), null);
         }
         catch (Exception ex) when (ex is IOException or UnauthorizedAccessException or InvalidDataException)
         {
