@@ -52,16 +52,16 @@ public sealed class InitialTokenTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(AclFixture.Master, true)]
-    [InlineData("", false)]
-    public async Task Deleted_management_token_is_created_again_only_while_it_is_configured(string reloaded, bool isCreated)
+    [InlineData(AclFixture.Master, false)]
+    [InlineData("aaaaaaaa-0000-4000-8000-00000000000e", true)]
+    public async Task Deleted_management_token_is_replaced_only_by_a_new_secret(string reloaded, bool isCreated)
     {
         var routine = new AclLeaderRoutine(_server.AclContext!, s_config, NullLogger.Instance);
         await GainLeadershipAsync(routine);
         Assert.Null(await _server.AclContext!.ApplyAsync(new AclTokenDeleteRequest([Find(AclFixture.Master)!.AccessorId])));
         routine.Reload(new AclConfig { Tokens = new() { Master = reloaded } });
         await GainLeadershipAsync(routine);
-        Assert.Equal(isCreated, Find(AclFixture.Master) is not null);
+        Assert.Equal(isCreated, Find(reloaded) is not null);
     }
 
     [Fact]

@@ -5,8 +5,8 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Cli.Init;
 
 /// <summary>
-/// Replaces the management token of a cluster's directory. A retired token loses its permissions but is not deleted, because a leader that
-/// still has it as <c>initial_management</c> would create it again. Methods throw <see cref="CommandException"/> if a request fails.
+/// Replaces the management token of a cluster's directory. A retired token loses its permissions but is not deleted, because a leader of an
+/// older version would create it again from <c>initial_management</c>. Methods throw <see cref="CommandException"/> if a request fails.
 /// </summary>
 /// <param name="settings">The settings for requests to the primary datacenter.</param>
 internal sealed class ManagementToken(ClusterDirectory directory, ClientSettings settings)

@@ -34,7 +34,7 @@ internal static partial class KeyTable
         new("acl.tokens.managed_service_provider[].accessor_id", KeyType.String, KeyEffect.Enterprise),
         new("acl.tokens.managed_service_provider[].secret_id", KeyType.String, KeyEffect.Enterprise),
         new("acl.tokens.master", KeyType.String, Reloadable: true,
-            Description: "A management token that a server of the primary datacenter creates, if it is missing, when it gains leadership."),
+            Description: "A management token that a new leader of the primary datacenter creates, once for each secret."),
         new("acl.tokens.replication", KeyType.String, Reloadable: true,
             Description: "The token for replication from the primary datacenter."),
         new("acl_agent_master_token", KeyType.String, Reloadable: true, LegacyOf: "acl.tokens.agent_master"),

@@ -1,6 +1,8 @@
+using System.Text;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Server.Leader;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
@@ -19,7 +21,7 @@ internal sealed class AclLeaderRoutine(AclContext acl, AclConfig config, ILogger
     private readonly BackgroundTask _task = new("ACL token maintenance", acl.Server.Time, logger);
     private volatile string _masterToken = config.Tokens.Master;
 
-    /// <summary>Replaces the management token for later elections, so that a removed token is not created again. Thread safe.</summary>
+    /// <summary>Replaces the management token for later elections. Thread safe.</summary>
     public void Reload(AclConfig next) => _masterToken = next.Tokens.Master;
 
     /// <inheritdoc/>
@@ -44,9 +46,16 @@ internal sealed class AclLeaderRoutine(AclContext acl, AclConfig config, ILogger
         if (acl.Server.Config.ApiVersion.CreatesReadOnlyPolicy && await StoreReadOnlyPolicyAsync() is { } failed) return failed;
         // The master token bootstraps ACLs, so it comes second: if leadership is lost in between, the next leader completes the work.
         if (await new InitialTokens(acl, logger).StoreAsync(config) is { } noTokens) return "failed to create initial tokens: " + noTokens;
-        if (_masterToken is { Length: > 0 } master && await StoreMasterAsync(master) is { } noMaster)
+        var created = new CreationRecord(acl.State, SystemMetadataEntry.CreatedManagementTokens);
+        if (_masterToken is { Length: > 0 } master && await StoreMasterOnceAsync(master, created) is { } noMaster)
             return "failed to create master token: " + noMaster;
-        return await StoreAnonymousAsync() is { } noAnonymous ? "failed to create anonymous token: " + noAnonymous : null;
+        if (await StoreAnonymousAsync() is { } noAnonymous) return "failed to create anonymous token: " + noAnonymous;
+        // A leader with another secret may have created a token without recording it, because it failed or runs an older version.
+        foreach (AclToken token in acl.State.AclTokens(null).Value.Where(IsInitial)) created.Add(Encoding.UTF8.GetBytes(token.SecretId));
+        return await created.SaveAsync(acl.Commands);
+
+        static bool IsInitial(AclToken token) =>
+            token.Description == ApiVersion.V110.InitialTokenDescription || token.Description == ApiVersion.V121.InitialTokenDescription;
     }
 
     /// <summary>
@@ -78,10 +87,22 @@ internal sealed class AclLeaderRoutine(AclContext acl, AclConfig config, ILogger
         return default;
     }
 
-    private async ValueTask<string?> StoreMasterAsync(string master)
+    private async ValueTask<string?> StoreMasterOnceAsync(string master, CreationRecord created)
     {
         if (UuidText.CheckStrict(master) is not null) AclLog.MasterIsNoUuid(logger);
-        if (acl.State.AclTokenBySecret(master, null).Value is not null) return null;
+        byte[] secret = Encoding.UTF8.GetBytes(master);
+        if (acl.State.AclTokenBySecret(master, null).Value is null)
+        {
+            if (created.Contains(secret)) AclLog.MasterDeleted(logger);
+            else if (await StoreMasterAsync(master) is { } error) return error;
+        }
+
+        created.Add(secret);
+        return null;
+    }
+
+    private async ValueTask<string?> StoreMasterAsync(string master)
+    {
         string description = acl.Server.Config.ApiVersion.InitialTokenDescription;
         AclToken token = AclBootstrapService.ManagementToken(acl.NewTokenId(), master, description, acl.Now);
         // Store the master token as the bootstrap token, so that ACLs cannot be bootstrapped afterwards.

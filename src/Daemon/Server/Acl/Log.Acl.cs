@@ -53,4 +53,9 @@ internal static partial class AclLog
     [LoggerMessage(5958, LogLevel.Warning,
         "skipped a built-in ACL policy, because another policy has its name; rename that policy: name={Name} policy={Id}")]
     public static partial void BuiltInNameTaken(ILogger logger, string name, string id);
+
+    [LoggerMessage(5959, LogLevel.Warning,
+        "not creating the initial management token again, because it was deleted; "
+        + "remove acl.tokens.initial_management, or set a new secret")]
+    public static partial void MasterDeleted(ILogger logger);
 }

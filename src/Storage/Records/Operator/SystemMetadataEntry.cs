@@ -48,4 +48,10 @@ public sealed record SystemMetadataEntry(string Key, string Value, ulong CreateI
     /// separated by spaces. Absent in a datacenter that was never a secondary under a release after 0.3.0.
     /// </summary>
     public const string ReplicationSource = "replication-source";
+
+    /// <summary>The key for the digests of the initial management tokens that the cluster has had.</summary>
+    public const string CreatedManagementTokens = "created-management-tokens";
+
+    /// <summary>The key for the digests of the entries of <c>config_entries.bootstrap</c> that the cluster has had.</summary>
+    public const string CreatedConfigEntries = "created-config-entries";
 }

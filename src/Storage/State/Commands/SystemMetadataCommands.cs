@@ -12,7 +12,7 @@ internal static class SystemMetadataCommands
     /// <summary>By key.</summary>
     public static readonly SavedTable<SystemMetadataEntry> Table = new(
         CommandType.SystemMetadata, ("system metadata", "system metadata"), SystemMetadataEntryCodec.Write, SystemMetadataEntryCodec.Read,
-        Restore, static (_, entry) => entry.Key);
+        Restore, static (_, entry) => entry.Key, isSecret: true);
 
     private static readonly byte[] s_levelKey = RowKey.FromName(SystemMetadataEntry.StateLevel);
 
