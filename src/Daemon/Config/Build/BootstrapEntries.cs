@@ -26,6 +26,7 @@ internal static class BootstrapEntries
                 // Only warnings, because servers with such a file must keep starting.
                 if (wrongName is not null) reader.Warnings.Add($"{Key}[{i}]: {wrongName}; using \"{entry.Name}\" instead");
                 if (SubsetFilters.Check(entry) is { } malformed) reader.Warnings.Add($"{Key}[{i}]: {malformed}");
+                if (KeyServerTrust.Check(entry) is { } unverified) reader.Warnings.Add($"{Key}[{i}]: {unverified}");
                 entries.Add(entry);
             }
 

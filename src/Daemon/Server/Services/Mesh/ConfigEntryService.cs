@@ -73,6 +73,7 @@ internal sealed class ConfigEntryService(IServerContext server, BlockingQuery qu
         foreach (string warning in ConfigEntryRules.Warnings(entry)) ConfigEntryLog.Warning(logger, warning);
         if ((SubsetFilters.Check(entry) ?? CheckPermissive(entry)) is { } invalid) return Reject(entry, invalid);
         if (EnvoyEntryRules.Check(entry, Stored(entry)) is { } unusable) return Reject(entry, unusable);
+        if (KeyServerTrust.CheckChange(entry, Stored(entry)) is { } unverified) return Reject(entry, unverified);
         if (CheckExports(entry, proposed: entry) is { } unexportable) return RpcResult<bool>.Fail(unexportable);
         // An unchanged entry succeeds without a write, even if the caller's CAS index does not match.
         if (!commands.PendingEntries.MayChange(entry.EntryKind, entry.Name, except: entry)
