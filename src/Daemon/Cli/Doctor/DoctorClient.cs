@@ -14,6 +14,7 @@ internal sealed class DoctorClient(
 
     private Task<MemberList>? _lan;
     private Task<MemberList>? _wan;
+    private Task<Reply>? _servers;
 
     public string Datacenter => datacenter;
 
@@ -44,6 +45,9 @@ internal sealed class DoctorClient(
 
     /// <summary>Returns the agent's WAN pool, which is empty on a client agent.</summary>
     public Task<MemberList> ListWanAsync() => _wan ??= ListMembersAsync(isWan: true);
+
+    /// <summary>Returns the servers' reports. An unreachable server delays them, so a run requests them only once.</summary>
+    public Task<Reply> SurveyServersAsync() => _servers ??= GetAsync("/v1/operator/servers");
 
     private async Task<MemberList> ListMembersAsync(bool isWan)
     {

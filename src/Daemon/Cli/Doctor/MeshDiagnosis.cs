@@ -19,6 +19,7 @@ internal sealed class MeshDiagnosis(DoctorClient client, Diagnosis diagnosis, Re
     {
         if (diagnosis.IsSelected(Areas.Certificates)) await CheckCertificatesAsync();
         if (!diagnosis.IsSelected(Areas.Settings)) return;
+        await CheckSkippedIntentionsAsync();
         foreach (string kind in ConfigEntryKinds.All)
         {
             Reply reply = await client.GetAsync("/v1/config/" + kind, new QueryText().Add("stale"));
@@ -49,6 +50,19 @@ internal sealed class MeshDiagnosis(DoctorClient client, Diagnosis diagnosis, Re
         }
     }
 
+    /// <summary>A failed request has no finding of its own, because <see cref="ServerDiagnosis"/> reports it.</summary>
+    private async Task CheckSkippedIntentionsAsync()
+    {
+        Reply reply = await client.SurveyServersAsync();
+        _ = reply.TryRead(
+            static root => root.Items().SelectMany(static server => server.Field("Report").Items("SkippedIntentions"))
+                .Select(static problem => problem.Text()).ToArray(),
+            out string[]? problems, out _);
+        string remedy = remedies.FormatForDatacenter("config write", "FILE");
+        foreach (string problem in problems ?? [])
+            diagnosis.AddCritical(Areas.Settings, $"{problem}. Fix the cause, and then write the entry", remedy);
+    }
+
     private Finding[] Diagnose(string kind, IEnumerable<JsonElement> entries) => [.. entries.SelectMany(entry => Diagnose(kind, entry))];
 
     private IEnumerable<Finding> Diagnose(string kind, JsonElement entry)
@@ -62,6 +76,9 @@ internal sealed class MeshDiagnosis(DoctorClient client, Diagnosis diagnosis, Re
         // The remedy of other findings would print the key.
         if (kind == ConfigEntryKinds.InlineCertificate)
             yield return new Finding(Areas.Settings, Severity.Advisory, GatewayKeyWarning.Format(name), "");
+
+        if (KeyServerTrust.Check(decoded) is { } unverified)
+            yield return new Finding(Areas.Settings, Severity.Advisory, unverified, remedy);
 
         if (ProxySettingsRules.IsPermissive(decoded))
         {

@@ -31,7 +31,7 @@ internal sealed class ServerDiagnosis(DoctorClient client, Diagnosis diagnosis, 
     public async Task<bool> RunAsync()
     {
         if (!diagnosis.IsSelected(CheckedAreas)) return false;
-        Reply reply = await client.GetAsync("/v1/operator/servers");
+        Reply reply = await client.SurveyServersAsync();
         if (!reply.TryRead(
             static root => root.Items().Select(static item => new SurveyedServer(item)).ToArray(), out SurveyedServer[]? servers,
             out string error))

@@ -71,7 +71,7 @@ internal static partial class KeyTable
         new("auto_encrypt.tls", KeyType.Bool, Default: false, Description: "Makes this client request its certificate from the servers."),
         new("config_entries", KeyType.Block, Reloadable: true, Description: "Centralized configuration."),
         new("config_entries.bootstrap", KeyType.FreeMapList, Reloadable: true,
-            Description: "Config entries that the leader creates if they do not exist."),
+            Description: "Config entries that a new leader creates if they are missing, once for each version of an entry."),
         new("connect", KeyType.Block, Description: "Service mesh (Connect) settings."),
         new("connect.ca_config", KeyType.FreeMap,
             Description: "CA provider settings, such as `leaf_cert_ttl`, `root_cert_ttl` and "

@@ -61,6 +61,10 @@ public sealed record ServerReport
     [Field("CAWarning")]
     public string CaWarning { get; init; } = "";
 
+    /// <summary>On the leader, describes the intentions of <c>config_entries.bootstrap</c> that were skipped. Omitted if none.</summary>
+    [Field(OmitEmpty = true)]
+    public IReadOnlyList<string>? SkippedIntentions { get; init; }
+
     /// <summary>Why the last scheduled snapshot failed; empty if it succeeded.</summary>
     public string BackupError { get; init; } = "";
 

@@ -23,7 +23,7 @@ namespace Consul.Fast.Daemon.Server.Recovery;
 /// </summary>
 internal sealed class ServerSurvey(
     IServerContext server, AgentConfig config, LocalPool lan, RpcPool pool, TlsContext tls, ClusterIdentity cluster,
-    CertificateAuthority ca, StateLevelGate levels, Func<string> backupError)
+    CertificateAuthority ca, ConfigEntryBootstrap bootstrap, StateLevelGate levels, Func<string> backupError)
 {
     /// <summary>
     /// A server that does not reply within this timeout is treated as unreachable. It is short because a caller is waiting.
@@ -206,6 +206,7 @@ internal sealed class ServerSurvey(
             AuthorityDown = isCaUninitialized || caHealth.Error is not null,
             CaError = caHealth.Error ?? "",
             CaWarning = caHealth.Warning ?? "",
+            SkippedIntentions = server.ConsistentReadReady ? [.. bootstrap.DescribeSkippedIntentions()] : null,
             BackupError = backupError(),
             RestoreIgnored = IgnoredRestore.Applies(server),
             StateLevel = levels.Level,

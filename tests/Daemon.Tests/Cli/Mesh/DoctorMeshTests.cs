@@ -36,6 +36,16 @@ public sealed class DoctorMeshTests
             StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Skipped_bootstrap_intention_is_critical()
+    {
+        using StubAgent agent = CreateAgent()
+            .Respond("GET /v1/operator/servers", """[{"Report":{}},{"Report":{"SkippedIntentions":["db was skipped"]}}]""");
+        CliRun run = await agent.Run("doctor", "-only=settings");
+        Assert.Equal(2, run.Exit);
+        Assert.StartsWith("CRITICAL  settings: db was skipped. Fix the cause", run.Out, StringComparison.Ordinal);
+    }
+
     private static StubAgent CreateAgent() => new StubAgent { Otherwise = (200, "[]") }
         .Respond("GET /v1/status/leader", "\"10.0.0.1:8300\"")
         .Respond("GET /v1/agent/self", """{"Config":{"NodeName":"s1","Server":true},"DebugConfig":{},"Stats":{}}""");
