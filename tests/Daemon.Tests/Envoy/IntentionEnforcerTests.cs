@@ -154,7 +154,7 @@ public sealed class IntentionEnforcerTests : IDisposable
                 ["iss"] = random.Next(8) > 0 ? provider : "other",
                 ["a"] = new JsonObject { ["b"] = Pick<JsonNode?>(random, ["x", "x", "y", new JsonArray("x"), null]) },
             });
-        return new RbacModel(principal, Pick(random, s_paths), headers) { Tokens = tokens };
+        return new RbacModel(principal, Pick(random, [.. s_paths, "//a", "/a%2Fb", "/%2Fb"]), headers) { Tokens = tokens };
     }
 
     private static JsonObject Protect(IntentionEnforcer enforcer, bool isHttp)
@@ -173,8 +173,13 @@ public sealed class IntentionEnforcerTests : IDisposable
         if (!Satisfies(intention.Jwt, request)) return false;
         if (intention.Permissions is not { } permissions) return intention.Action == "allow";
         if (request is null) return false;
-        return permissions.FirstOrDefault(permission => Matches(permission.Http!, request)) is { } first
-            ? first.Action == "allow" && Satisfies(first.Jwt, request) : null;
+        foreach (IntentionPermission permission in permissions)
+        {
+            bool allows = permission.Action == "allow" && Satisfies(permission.Jwt, request);
+            if (Matches(permission.Http!, request, denies: !allows)) return allows;
+        }
+
+        return null;
     }
 
     private static bool Satisfies(IntentionJwtRequirement? jwt, RbacModel? request) => jwt is null || jwt.Providers!.Any(provider =>
@@ -194,18 +199,22 @@ public sealed class IntentionEnforcerTests : IDisposable
         ],
     };
 
-    private static bool Matches(IntentionHttpPermission http, RbacModel request) =>
-        (http.PathExact == "" || request.Path == http.PathExact)
-        && request.Path.StartsWith(http.PathPrefix, StringComparison.Ordinal)
-        && (http.PathRegex == "" || Regex.IsMatch(request.Path, $"^({http.PathRegex})$"))
-        && (http.Methods?.Contains(request.Headers[":method"]) ?? true)
-        && (http.Header ?? []).All(header => Matches(header, request.Headers.GetValueOrDefault(header.Name)));
+    private static bool Matches(IntentionHttpPermission http, RbacModel request, bool denies)
+    {
+        string path = denies ? Regex.Replace(request.Path, "(/|%2F)+", "/") : request.Path;
+        return (http.PathExact == "" || path == http.PathExact)
+            && path.StartsWith(http.PathPrefix, StringComparison.Ordinal)
+            && (http.PathRegex == "" || Regex.IsMatch(request.Path, $"^({http.PathRegex})$"))
+            && (http.Methods?.Contains(request.Headers[":method"]) ?? true)
+            && (http.Header ?? []).All(header => Matches(header, request.Headers.GetValueOrDefault(header.Name), denies));
+    }
 
-    private static bool Matches(HttpHeaderMatch header, string? value)
+    private static bool Matches(HttpHeaderMatch header, string? value, bool denies)
     {
         if (header.Present) return value is null == header.Invert;
+        if (value is null) return denies && header.Invert;
         StringComparison comparison = header.IgnoreCase ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal;
-        return value is not null && header.Invert != (
+        return header.Invert != (
             (header.Exact == "" || value.Equals(header.Exact, comparison)) && value.StartsWith(header.Prefix, comparison)
             && value.EndsWith(header.Suffix, comparison) && value.Contains(header.Contains, comparison)
             && (header.Regex == "" || Regex.IsMatch(value, $"^({header.Regex})$")));

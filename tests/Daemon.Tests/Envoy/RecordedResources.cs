@@ -88,6 +88,9 @@ internal static class RecordedResources
                 json["route"]!.AsObject().Remove("prefix_rewrite");
                 json["route"]!["regex_rewrite"] = new JsonObject { ["pattern"] = Matchers.Regex($"^{prefix}/?", version), ["substitution"] = "/" };
                 break;
+            case "RBAC" when (string?)json["action"] == "DENY":
+                foreach ((_, JsonNode? policy) in json["policies"]?.AsObject() ?? []) WidenDenies(policy!["permissions"]!.AsArray(), version);
+                break;
             case "RouteConfiguration":
                 json.Remove("validate_clusters");
                 break;
@@ -99,6 +102,23 @@ internal static class RecordedResources
                 && (string?)proxy["typed_config"]!["stat_prefix"] == "terminating_gateway.default":
                 json["filters"]!.AsArray().RemoveAt(0);
                 break;
+        }
+    }
+
+    /// <summary>Makes a denied prefix match any slashes, and a denied inverted header match its absence.</summary>
+    private static void WidenDenies(JsonArray permissions, EnvoyVersion version)
+    {
+        for (int i = 0; i < permissions.Count; i++)
+        {
+            JsonNode permission = permissions[i]!;
+            if (permission["and_rules"]?["rules"] is JsonArray parts) WidenDenies(parts, version);
+            if (permission["header"] is JsonObject header && !header.ContainsKey("present_match") && header.Remove("invert_match"))
+                permissions[i] = new JsonObject { ["not_rule"] = permission.DeepClone() };
+            if ((string?)permission["url_path"]?["path"]?["prefix"] is not { Length: > 1 } prefix) continue;
+            string pattern = prefix.Replace("/", "(?:/|%2[Ff]|%5[Cc])+", StringComparison.Ordinal) + ".*";
+            var path = new JsonObject { ["path"] = new JsonObject { ["safe_regex"] = Matchers.Regex(pattern, version) } };
+            var rules = new JsonArray(permission.DeepClone(), new JsonObject { ["url_path"] = path });
+            permissions[i] = new JsonObject { ["or_rules"] = new JsonObject { ["rules"] = rules } };
         }
     }
 

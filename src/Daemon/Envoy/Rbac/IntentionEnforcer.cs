@@ -22,7 +22,10 @@ internal sealed class IntentionEnforcer(IMeshSnapshot snapshot, InboundAccess ac
     /// <summary>Whether paths and headers are normalized only if a permission depends on them.</summary>
     public bool NormalizesOnDemand { get; init; }
 
-    private RbacRules Rules => new(snapshot.Agent.IntentionsAllowByDefault, _providers, access.Peers, version);
+    private RbacRules Rules => new(snapshot.Agent.IntentionsAllowByDefault, _providers, access.Peers, version)
+    {
+        DeniesAnySlashes = mesh?.Http?.Incoming?.RequestNormalization is not { InsecureDisablePathNormalization: true },
+    };
 
     /// <summary>The services of a peer to which the destination is not exported cannot connect, so their intentions are left out.</summary>
     private IEnumerable<Intention> EnforcedIntentions => access.Intentions

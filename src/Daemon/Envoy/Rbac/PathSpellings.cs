@@ -23,10 +23,12 @@ internal static class PathSpellings
     /// <summary>
     /// Returns the RE2 patterns that every spelling matches. A path that is too long for one pattern gets several, for overlapping parts.
     /// </summary>
-    /// <returns>Empty if <see cref="RequestPaths.Normalize"/> yields the only spelling.</returns>
-    public static List<string> CreatePatterns(string path, bool isPrefix)
+    /// <param name="anySlashes">Whether each separator may be repeated or escaped, as in <c>//a</c> and <c>/a%2Fb</c>.</param>
+    /// <returns>Empty if <see cref="RequestPaths.Normalize"/> yields the only spelling, or if every path matches.</returns>
+    public static List<string> CreatePatterns(string path, bool isPrefix, bool anySlashes)
     {
-        List<Spelling> spellings = Spell(path, isPrefix);
+        if (isPrefix && path == "/") return [];
+        List<Spelling> spellings = Spell(path, isPrefix, anySlashes);
         if (Join(spellings) == Matchers.EscapeRegex(RequestPaths.Normalize(path))) return [];
 
         List<string> patterns = [];
@@ -42,10 +44,18 @@ internal static class PathSpellings
         return patterns;
     }
 
+    /// <summary>Returns false only if no request starts with a spelling of both paths.</summary>
+    public static bool MayOverlap(string first, string second) =>
+        GetFixedStart(first).Zip(GetFixedStart(second)).All(static pair => pair.First == pair.Second);
+
+    /// <summary>Returns the first characters that have only one spelling, without the slashes between them.</summary>
+    private static IEnumerable<char> GetFixedStart(string path) =>
+        path.Where(static value => value != '/').TakeWhile(RequestPaths.IsUnreserved);
+
     private static string Join(List<Spelling> spellings) => string.Concat(spellings.Select(static spelling => spelling.Pattern));
 
     /// <summary>Returns the spellings of each byte of the decoded path.</summary>
-    private static List<Spelling> Spell(string path, bool isPrefix)
+    private static List<Spelling> Spell(string path, bool isPrefix, bool anySlashes)
     {
         List<Spelling> spellings = [];
         for (ReadOnlySpan<byte> rest = Encoding.UTF8.GetBytes(path); !rest.IsEmpty;)
@@ -56,6 +66,7 @@ internal static class PathSpellings
             spellings.Add(value switch
             {
                 // A slash separates segments, unless the path has it as an escape. Envoy turns a backslash into a slash.
+                '/' or '\\' when !isEscape && anySlashes => Spelling.Slashes,
                 '/' when !isEscape => Spelling.Literal('/'),
                 '\\' when !isEscape => Spelling.Either('/', value),
                 '/' or '\\' or '?' or '#' => Spelling.Escaped(value),
@@ -83,6 +94,8 @@ internal static class PathSpellings
     /// <param name="Instructions">The size of the pattern in an RE2 program.</param>
     private readonly record struct Spelling(string Pattern, int Instructions)
     {
+        public static Spelling Slashes { get; } = new("(?:/|%2[Ff]|%5[Cc])+", 8);
+
         public static Spelling Literal(char value) => new(Matchers.EscapeRegex(value.ToString()), 1);
 
         public static Spelling Escaped(char value) => new($"%{MatchDigit(value >> 4)}{MatchDigit(value & 0xF)}", 3);

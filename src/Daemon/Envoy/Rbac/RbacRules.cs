@@ -14,6 +14,22 @@ namespace Consul.Fast.Daemon.Envoy.Rbac;
 /// <remarks>A JWT requirement only narrows an allow: without the token, the request is denied, whatever the default action.</remarks>
 internal sealed class RbacRules(bool defaultAllow, JwtProviders providers, TrustedPeers peers, EnvoyVersion version)
 {
+    /// <summary>Which requests a permission's matcher includes.</summary>
+    private enum Breadth
+    {
+        /// <summary>Those that the permission names. Only this may be used to allow.</summary>
+        Literal,
+
+        /// <summary>Also the other spellings of the path's characters.</summary>
+        Characters,
+
+        /// <summary>Also the other spellings of the path's slashes, and requests without an inverted header.</summary>
+        Widest,
+    }
+
+    /// <summary>Whether a denied path also matches with repeated or escaped slashes.</summary>
+    public bool DeniesAnySlashes { get; init; }
+
     /// <param name="intentions">Highest precedence first. The sources of peers that are not trusted are skipped.</param>
     /// <param name="isHttp">Whether requests can be inspected. Otherwise an intention with permissions or a JWT denies.</param>
     public JsonObject Build(IEnumerable<Intention> intentions, bool isHttp)
@@ -105,10 +121,10 @@ internal sealed class RbacRules(bool defaultAllow, JwtProviders providers, Trust
             if (token is null && !IsException(permission.Action)) continue;
 
             // A request that an earlier permission matches never reaches this one, whether it has that permission's token or not.
-            // Other spellings of a path are matched only where that denies more.
+            // A matcher is widened only where that denies more.
             IEnumerable<JsonNode> earlier = permissions.Take(index).Reverse()
-                .Select(other => MatchOthers(defaultAllow ? MatchRequest(other.Http, anySpelling: false) : MatchDecided(other)));
-            JsonNode request = MatchAll([MatchRequest(permission.Http, anySpelling: defaultAllow), .. earlier]);
+                .Select(other => MatchOthers(defaultAllow ? MatchRequest(other.Http, Breadth.Literal) : MatchDecided(other, permission)));
+            JsonNode request = MatchAll([MatchRequest(permission.Http, defaultAllow ? Breadth.Widest : Breadth.Literal), .. earlier]);
             exceptions.Add(token is null ? request : MatchAll([request, defaultAllow ? MatchOthers(token) : token]));
         }
 
@@ -116,14 +132,21 @@ internal sealed class RbacRules(bool defaultAllow, JwtProviders providers, Trust
     }
 
     /// <summary>Matches what a permission allows, and every spelling of what it denies, even if only for lack of a token.</summary>
-    private JsonNode MatchDecided(IntentionPermission permission)
+    /// <param name="later">The allow from which the result is excluded.</param>
+    private JsonNode MatchDecided(IntentionPermission permission, IntentionPermission later)
     {
-        JsonNode matched = MatchRequest(permission.Http, anySpelling: permission.Action != SourceIntention.Allow);
+        JsonNode matched = MatchRequest(permission.Http, permission.Action == SourceIntention.Allow ? Breadth.Literal : Breadth.Widest);
         if (permission is not { Action: SourceIntention.Allow, Jwt: { } jwt }) return matched;
-        JsonNode spellings = MatchRequest(permission.Http, anySpelling: true);
+        // Allows for separate paths need no patterns for slashes, because the default action denies those spellings.
+        bool mayOverlap = PathSpellings.MayOverlap(GetPath(permission.Http), GetPath(later.Http));
+        JsonNode spellings = MatchRequest(permission.Http, mayOverlap ? Breadth.Widest : Breadth.Characters);
         return JsonNode.DeepEquals(matched, spellings)
             ? matched : MatchAny([matched, MatchAll([spellings, MatchOthers(MatchToken(jwt, Rule))])], Rule);
     }
+
+    /// <returns>Empty unless the permission has an exact path or a prefix.</returns>
+    private static string GetPath(IntentionHttpPermission? http) =>
+        http is { PathExact.Length: > 0 } ? http.PathExact : http?.PathPrefix ?? "";
 
     /// <summary>Matches a valid token of any of the providers that has all the claims required for that provider.</summary>
     private JsonNode MatchToken(IntentionJwtRequirement jwt, string kind)
@@ -140,29 +163,35 @@ internal sealed class RbacRules(bool defaultAllow, JwtProviders providers, Trust
         return MatchAny([.. alternatives], kind);
     }
 
-    /// <param name="anySpelling">Whether to include the <see cref="PathSpellings"/> of an exact path or a prefix.</param>
-    private JsonNode MatchRequest(IntentionHttpPermission? http, bool anySpelling)
+    private JsonNode MatchRequest(IntentionHttpPermission? http, Breadth breadth)
     {
         JsonNode? path = http switch
         {
-            { PathExact.Length: > 0 } => MatchSpellings(http.PathExact, isPrefix: false, anySpelling),
-            { PathPrefix.Length: > 0 } => MatchSpellings(http.PathPrefix, isPrefix: true, anySpelling),
+            { PathExact.Length: > 0 } => MatchSpellings(http.PathExact, isPrefix: false, breadth),
+            { PathPrefix.Length: > 0 } => MatchSpellings(http.PathPrefix, isPrefix: true, breadth),
             { PathRegex.Length: > 0 } => MatchPattern(http.PathRegex),
             _ => null,
         };
         var rules = new List<JsonNode>();
         if (path is not null) rules.Add(path);
-        foreach (HttpHeaderMatch header in http?.Header ?? []) rules.Add(new JsonObject { ["header"] = Matchers.Header(header, version) });
+        foreach (HttpHeaderMatch header in http?.Header ?? []) rules.Add(MatchHeader(header, breadth));
         if (http?.Methods is { Count: > 0 } methods) rules.Add(new JsonObject { ["header"] = Matchers.Methods(methods, version) });
         return MatchAll([.. rules]);
     }
 
+    /// <summary>Envoy's <c>invert_match</c> never matches a missing header, unless the condition is its presence.</summary>
+    private JsonObject MatchHeader(HttpHeaderMatch header, Breadth breadth) =>
+        breadth == Breadth.Widest && header is { Invert: true, Present: false }
+            ? MatchOthers(MatchHeader(header with { Invert = false }, breadth))
+            : new JsonObject { ["header"] = Matchers.Header(header, version) };
+
     /// <summary>Matches a path both as it is written and as Envoy normalizes it. A deny of <c>/%7Ea</c> must apply to <c>/~a</c>.</summary>
-    private JsonNode MatchSpellings(string path, bool isPrefix, bool anySpelling)
+    private JsonNode MatchSpellings(string path, bool isPrefix, Breadth breadth)
     {
         string kind = isPrefix ? "prefix" : "exact";
         List<JsonNode> matchers = [.. new[] { path, RequestPaths.Normalize(path) }.Distinct().Select(text => MatchPath(kind, text))];
-        if (anySpelling && PathSpellings.CreatePatterns(path, isPrefix) is [_, ..] patterns)
+        bool anySlashes = breadth == Breadth.Widest && DeniesAnySlashes;
+        if (breadth != Breadth.Literal && PathSpellings.CreatePatterns(path, isPrefix, anySlashes) is [_, ..] patterns)
             matchers.Add(MatchAll([.. patterns.Select(MatchPattern)]));
         return MatchAny([.. matchers], Rule);
     }
