@@ -25,6 +25,7 @@ public sealed class ClockTests
         ["src/Daemon/Watch/WatchCommand.cs"] = "a command",
         ["src/Daemon/Host/AgentCommand.cs"] = "injects the system clock",
         ["src/Daemon/Host/StartupChecks.cs"] = "runs before the agent is created",
+        ["src/Daemon/Agent/ConfigPreflight.cs"] = "runs only in commands",
         ["src/Net/Platform/"] = "the interface to the OS",
         ["src/Daemon/Telemetry/"] = "metrics, logs and profiles",
         ["src/Daemon/Acl/DeliveryAuthorizer.cs"] = "the instance without ACLs never waits",

@@ -32,17 +32,17 @@ internal sealed record ConfigPreflight(IReadOnlyList<string> Errors, IReadOnlyLi
 
         if (IntroTokens.Check(config.AutoConfig) is { } intro) errors.Add(intro);
         if (InitialTokenRules.Check(config.Acl) is { } initial) errors.Add(initial);
-        if (FindTlsError(config) is { } tls)
+        if (FindTlsError(config, warnings) is { } tls)
             warnings.Add($"Warning: the agent cannot start on this host with these TLS settings: {tls}");
         return new ConfigPreflight(errors, warnings);
     }
 
     /// <summary>A TLS error is only a warning, because a configuration is often validated on a host without the certificates.</summary>
-    private static string? FindTlsError(AgentConfig config)
+    private static string? FindTlsError(AgentConfig config, List<string> warnings)
     {
         try
         {
-            _ = AgentTls.Load(config, NullLogger.Instance);
+            warnings.AddRange(AgentTls.Load(config, NullLogger.Instance).DescribeInvalidIssuers(DateTimeOffset.UtcNow));
             return CredentialStore.Check(config);
         }
         catch (ConfigException ex)

@@ -113,21 +113,21 @@ internal sealed record ProbeTls(string ServerName, bool SkipVerify, SslApplicati
         if (certificate is null || chain is null) return "tls: received empty certificates message";
         foreach (X509ChainStatus status in chain.ChainStatus)
         {
-            if (status.Status != X509ChainStatusFlags.NoError && !IsRootMissedOnly(status, chain, trustsNonRoots))
-                return Text(status, chain);
+            if (status.Status == X509ChainStatusFlags.NoError) continue;
+            bool lacksRoot = status.Status is X509ChainStatusFlags.PartialChain or X509ChainStatusFlags.UntrustedRoot;
+            if (!lacksRoot || FindAnchor(chain, trustsNonRoots) is not { } anchor) return Text(status, chain);
+            if (!ChainPolicies.IsValidAt(anchor, DateTimeOffset.UtcNow)) return DescribeTimeError(chain);
         }
 
         return IPAddress.TryParse(name, out IPAddress? address) ? AddressError(certificate, address) : FindNameError(certificate, name);
     }
 
     /// <summary>
-    /// Returns whether the chain only lacks a trusted root but contains a trust anchor. Configured CAs need not be roots, which .NET's
-    /// chain validation does not allow for.
+    /// Returns the chain's first trust anchor, or null. Configured CAs need not be roots, which .NET's chain validation does not allow for.
     /// </summary>
-    private bool IsRootMissedOnly(X509ChainStatus status, X509Chain chain, bool trustsNonRoots) =>
-        status.Status is X509ChainStatusFlags.PartialChain or X509ChainStatusFlags.UntrustedRoot
-        && chain.ChainElements.Any(element => trustsNonRoots
-            ? SystemTrustStore.ContainsNonRoot(element.Certificate) : Agent?.IsCa(element.Certificate) ?? IsCa(element.Certificate));
+    private X509Certificate2? FindAnchor(X509Chain chain, bool trustsNonRoots) => chain.ChainElements
+        .Select(static element => element.Certificate)
+        .FirstOrDefault(issuer => trustsNonRoots ? SystemTrustStore.ContainsNonRoot(issuer) : Agent?.IsCa(issuer) ?? IsCa(issuer));
 
     /// <summary>Compares the raw certificate bytes, because an issuer and serial number can be forged.</summary>
     private bool IsCa(X509Certificate2 certificate) =>
@@ -137,7 +137,7 @@ internal sealed record ProbeTls(string ServerName, bool SkipVerify, SslApplicati
     {
         X509ChainStatusFlags.PartialChain or X509ChainStatusFlags.UntrustedRoot or X509ChainStatusFlags.NotSignatureValid =>
             "x509: certificate signed by unknown authority",
-        X509ChainStatusFlags.NotTimeValid => $"x509: certificate has expired or is not yet valid: {DescribeTimeError(chain)}",
+        X509ChainStatusFlags.NotTimeValid => DescribeTimeError(chain),
         X509ChainStatusFlags.NotValidForUsage => "x509: certificate specifies an incompatible key usage",
         X509ChainStatusFlags.InvalidBasicConstraints => "x509: certificate is not authorized to sign other certificates",
         _ => $"x509: {status.StatusInformation.TrimEnd()}",
@@ -145,17 +145,18 @@ internal sealed record ProbeTls(string ServerName, bool SkipVerify, SslApplicati
 
     private static string DescribeTimeError(X509Chain chain)
     {
-        const string Form = "yyyy-MM-ddTHH:mm:ssZ";
+        const string Error = "x509: certificate has expired or is not yet valid", Form = "yyyy-MM-ddTHH:mm:ssZ";
         DateTime now = DateTime.UtcNow;
         foreach (X509ChainElement element in chain.ChainElements)
         {
             DateTime from = element.Certificate.NotBefore.ToUniversalTime(), until = element.Certificate.NotAfter.ToUniversalTime();
             if (now >= from && now <= until) continue;
             (string relation, DateTime limit) = now < from ? ("before", from) : ("after", until);
-            return string.Create(CultureInfo.InvariantCulture, $"current time {now.ToString(Form)} is {relation} {limit.ToString(Form)}");
+            return string.Create(
+                CultureInfo.InvariantCulture, $"{Error}: current time {now.ToString(Form)} is {relation} {limit.ToString(Form)}");
         }
 
-        return "the clock of this host may be wrong";
+        return $"{Error}: the clock of this host may be wrong";
     }
 
     private static string? FindNameError(X509Certificate2 certificate, string name)

@@ -24,4 +24,14 @@ public static class ChainPolicies
         policy.CustomTrustStore.AddRange(caCertificates);
         return policy;
     }
+
+    /// <summary>
+    /// Checks a trust anchor's dates. Code that accepts a chain without its root must call this, because OpenSSL does not check the dates
+    /// of such a chain's last certificate.
+    /// </summary>
+    public static bool IsValidAt(X509Certificate2 anchor, DateTimeOffset now)
+    {
+        ArgumentNullException.ThrowIfNull(anchor);
+        return anchor.NotBefore.ToUniversalTime() <= now.UtcDateTime && now.UtcDateTime <= anchor.NotAfter.ToUniversalTime();
+    }
 }

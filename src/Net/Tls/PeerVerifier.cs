@@ -12,11 +12,16 @@ internal sealed class PeerVerifier(TlsMaterial material, bool demanded, string? 
 {
     private const X509ChainStatusFlags NoRoot = X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot;
 
+    private const string NotTimeValid = "x509: certificate has expired or is not yet valid";
     private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1";
     private const string ClientAuthentication = "1.3.6.1.5.5.7.3.2";
 
     /// <summary>True if the issuing CA is trusted for server names, so the certificate's names may be used.</summary>
     private bool _canVerifyServers;
+    private DateTimeOffset _now;
+
+    /// <summary>Whether a certificate that is not demanded is still verified, for <see cref="Verified"/>.</summary>
+    public bool VerifiesOptional { get; init; }
 
     /// <summary>The verification error in Go's wording, or null if the peer was accepted.</summary>
     public string? Failure { get; private set; }
@@ -33,16 +38,18 @@ internal sealed class PeerVerifier(TlsMaterial material, bool demanded, string? 
         X509ChainPolicy policy = ChainPolicies.Create(material.CaCertificates);
         policy.ApplicationPolicy.Add(new Oid(peerIsServer ? ServerAuthentication : ClientAuthentication));
         policy.VerificationTime = now.UtcDateTime;
+        _now = now;
         return policy;
     }
 
     /// <summary>The TLS stream's certificate validation callback.</summary>
     public bool Verify(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
-        if (!demanded) return true;
-        Failure = VerifyCertificate(certificate as X509Certificate2, chain);
-        Verified = Failure is null;
-        return Verified;
+        if (!demanded && !VerifiesOptional) return true;
+        string? failure = VerifyCertificate(certificate as X509Certificate2, chain);
+        Verified = failure is null;
+        if (demanded) Failure = failure;
+        return Failure is null;
     }
 
     private string? VerifyCertificate(X509Certificate2? certificate, X509Chain? chain)
@@ -71,6 +78,7 @@ internal sealed class PeerVerifier(TlsMaterial material, bool demanded, string? 
             }
 
             if (!material.IsTrusted(element.Certificate)) continue;
+            if (!ChainPolicies.IsValidAt(element.Certificate, _now)) return NotTimeValid;
             _canVerifyServers = material.CanVerifyServers(element.Certificate);
             return null;
         }
@@ -80,7 +88,7 @@ internal sealed class PeerVerifier(TlsMaterial material, bool demanded, string? 
 
     private static string Text(X509ChainStatus status) => status.Status switch
     {
-        X509ChainStatusFlags.NotTimeValid => "x509: certificate has expired or is not yet valid",
+        X509ChainStatusFlags.NotTimeValid => NotTimeValid,
         X509ChainStatusFlags.NotValidForUsage => "x509: certificate specifies an incompatible key usage",
         X509ChainStatusFlags.NotSignatureValid => TlsHandshake.UnknownAuthority,
         X509ChainStatusFlags.InvalidBasicConstraints => "x509: certificate is not authorized to sign other certificates",

@@ -70,7 +70,21 @@ public sealed class AgentTlsCheckTests : IDisposable
         if (status == "passing") Assert.Equal("CN=agent", _shown);
     }
 
-    private TlsContext Load()
+    [Theory]
+    [InlineData(false, "critical", "x509: certificate has expired or is not yet valid: current time")]
+    [InlineData(true, "passing", "Output: ok")]
+    public async Task Expired_issuing_ca_is_trusted_only_after_its_renewal(bool isRenewed, string status, string output)
+    {
+        using var expired = new TestCa("Authority", _root, daysLeft: -1, renewed: _ca);
+        using var harness = new CheckHarness(tls: new CheckTls(Load(expired.Pem + (isRenewed ? _ca.Pem : ""))));
+        harness.Environment.Tls.UseAgent("n1");
+        var check = new CheckType { CheckId = "c", Http = $"https://{_listener.LocalEndpoint}/", IntervalNs = 1_000_000_000 };
+        CheckResult result = await harness.RunOnceAsync(new HttpCheck(harness.Environment, check));
+        Assert.Equal(status, result.Status);
+        Assert.Contains(output, result.Output, StringComparison.Ordinal);
+    }
+
+    private TlsContext Load(string? trusted = null)
     {
         string Write(string name, string pem)
         {
@@ -82,7 +96,7 @@ public sealed class AgentTlsCheckTests : IDisposable
         using X509Certificate2 own = _ca.Issue("agent", ["client.dc1.consul"]);
         var settings = new TlsSettings
         {
-            CaFile = Write("ca.pem", _ca.Pem),
+            CaFile = Write("ca.pem", trusted ?? _ca.Pem),
             CertFile = Write("cert.pem", own.ExportCertificatePem()),
             KeyFile = Write("key.pem", own.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem()),
         };

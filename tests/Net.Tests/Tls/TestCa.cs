@@ -9,16 +9,17 @@ internal sealed class TestCa : IDisposable
     private const string ServerUse = "1.3.6.1.5.5.7.3.1";
     private const string ClientUse = "1.3.6.1.5.5.7.3.2";
 
-    /// <param name="daysLeft">The remaining validity of a root CA; negative for an expired CA.</param>
-    public TestCa(string name = "Test CA", TestCa? parent = null, int daysLeft = 30)
+    /// <param name="daysLeft">The remaining validity; negative for an expired CA.</param>
+    /// <param name="renewed">The CA whose key this one reuses.</param>
+    public TestCa(string name = "Test CA", TestCa? parent = null, int? daysLeft = null, TestCa? renewed = null)
     {
-        using ECDsa key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        using ECDsa key = renewed?.Certificate.GetECDsaPrivateKey() ?? ECDsa.Create(ECCurve.NamedCurves.nistP256);
         CertificateRequest request = Request(name, key);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign, critical: true));
         Certificate = parent is null
-            ? request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-30), DateTimeOffset.UtcNow.AddDays(daysLeft))
-            : parent.Sign(request, key, DateTimeOffset.UtcNow.AddDays(-20), DateTimeOffset.UtcNow.AddDays(20));
+            ? request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-30), DateTimeOffset.UtcNow.AddDays(daysLeft ?? 30))
+            : parent.Sign(request, key, DateTimeOffset.UtcNow.AddDays(-20), DateTimeOffset.UtcNow.AddDays(daysLeft ?? 20));
     }
 
     public X509Certificate2 Certificate { get; }

@@ -2,6 +2,7 @@ using System.Security.Cryptography.X509Certificates;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Files;
+using Consul.Fast.Daemon.Pki.Agents;
 using Consul.Fast.Net.Tls;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -73,6 +74,19 @@ internal sealed partial class AgentTls
     /// <summary>Returns whether the certificate is from <c>auto_encrypt</c> or <c>auto_config</c>, which renew it.</summary>
     public bool IsFromServers(X509Certificate2 certificate) =>
         Cluster.Settings.AutoConfigCertificates is { Certificate.Length: > 0 } && certificate.Thumbprint == Cluster.Certificate?.Thumbprint;
+
+    /// <summary>
+    /// Describes the trusted CAs that are not roots and are not valid now, except those whose key also has a valid certificate.
+    /// </summary>
+    public IEnumerable<string> DescribeInvalidIssuers(DateTimeOffset now) =>
+        (from context in new[] { Cluster, Https, Grpc }.OfType<TlsContext>()
+         let cas = context.CaCertificates
+         from ca in cas
+         where ca.Subject != ca.Issuer
+         where !cas.Any(other => CertificateChains.HaveSameKey(ca, other) && ChainPolicies.IsValidAt(other, now))
+         let source = context.Settings is { CaFile: "" } ? context.Settings.CaPath : context.Settings.CaFile
+         select $"the CA \"{ca.Subject}\" in {source} is valid only from {Validity.GetStart(ca):u} to {Validity.GetExpiry(ca):u}, "
+             + "so the certificates that it has issued are rejected; replace those that are in use, and remove the CA").Distinct();
 
     /// <summary>Reloads the files of the settings in use.</summary>
     public string? Reload()

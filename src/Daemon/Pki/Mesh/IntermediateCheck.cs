@@ -33,6 +33,8 @@ internal static class IntermediateCheck
         if (chain.Build(certificate)) return null;
         // The mesh's root may itself be an intermediate of another CA, so the chain need not end at a self-signed certificate.
         bool reachesRoot = chain.ChainElements.Any(element => element.Certificate.RawDataMemory.Span.SequenceEqual(root.RawData));
+        if (reachesRoot && !ChainPolicies.IsValidAt(root, now))
+            return "could not verify intermediate cert against root: x509: certificate has expired or is not yet valid";
         return chain.ChainStatus.Where(status => !reachesRoot || status.Status != X509ChainStatusFlags.PartialChain)
             .Select(static status => $"could not verify intermediate cert against root: x509: {status.StatusInformation.TrimEnd()}")
             .FirstOrDefault();
