@@ -5,6 +5,7 @@ using System.Net.Sockets;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Files;
+using Consul.Fast.Daemon.Grpc.Wire;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Net.Http2;
 using Consul.Fast.Net.Tasks;
@@ -15,7 +16,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Grpc;
 
-/// <summary>The gRPC ports that serve xDS; -1 for a port that is closed.</summary>
+/// <summary>The gRPC ports that the agent reports for xDS; -1 for a port that is closed.</summary>
 internal readonly record struct OpenGrpcPorts(int Plaintext, int Tls)
 {
     public static OpenGrpcPorts None { get; } = new(-1, -1);
@@ -36,11 +37,17 @@ internal sealed class GrpcPorts(AgentConfig config, GrpcHost host, TimerWheel ti
     /// <summary>A dialer needs one stream per connection, and has not authenticated itself when it opens it.</summary>
     private const int PeerStreamsMax = 8;
 
+    private static readonly GrpcStatus s_unverified = new(
+        GrpcCode.Unauthenticated,
+        "this method needs a client certificate from the agents' CA, because verify_incoming is set and ACLs do not deny by default; "
+        + "present one, or open the port explicitly with ports.grpc_tls");
+
     private readonly ConnectionLimiter _limiter = new(GetConnectionLimit(config));
     private readonly List<TcpAcceptor> _acceptors = [];
     private readonly List<KeyValuePair<string, string>> _tags = [];
     private readonly ConcurrentDictionary<TcpConnection, bool> _connections = new();
     private readonly ConcurrentDictionary<Task, bool> _peerConnections = new();
+    private TlsContext? _tls;
 
     /// <summary>The methods of both ports. They include those that <see cref="GrpcHost.Public"/> has at construction.</summary>
     public GrpcRouter Methods { get; } = host.Public.Copy();
@@ -55,9 +62,15 @@ internal sealed class GrpcPorts(AgentConfig config, GrpcHost host, TimerWheel ti
     /// <summary>The gossip tags with which a server announces its open TCP ports.</summary>
     public IReadOnlyList<KeyValuePair<string, string>> Tags => _tags;
 
+    /// <summary>Whether signing and xDS need a client certificate on the TLS port, while its other methods do not. Is reloaded.</summary>
+    private bool RestrictsMethods => _tls is { Settings.RequestsHttpsCertificate: true };
+
+    private GrpcRouter UnverifiedMethods => field ??= Methods.DenyRestricted(s_unverified);
+
     /// <param name="tls">Null if the TLS settings are missing or unusable.</param>
     public void Start(TlsContext? tls)
     {
+        _tls = tls;
         (PortConfig ports, AddressConfig addresses) = (config.Ports, config.Addresses);
         Func<TlsHandshake>? handshake = tls is { HasCertificate: true } ? tls.ForHttps : null;
         if (!config.EncryptsGrpcPort)
@@ -74,7 +87,9 @@ internal sealed class GrpcPorts(AgentConfig config, GrpcHost host, TimerWheel ti
         }
 
         if (Open.Plaintext > 0) WarnIfExposed("ports.grpc", addresses.Grpc);
-        if (Open.Tls <= 0) return;
+        // Tools prefer the TLS port if both are reported, and give Envoy no client certificate.
+        if (RestrictsMethods && Open.Plaintext > 0) Open = Open with { Tls = -1 };
+        if (Open.Tls <= 0 || RestrictsMethods) return;
         if (config.Tls.VerifyIncomingGrpc) GrpcLog.NeedsClientCertificates(logger, Open.Tls);
         else if (config.EncryptsGrpcPort) WarnIfExposed("ports.grpc", addresses.Grpc);
         else WarnIfExposed("ports.grpc_tls", addresses.GrpcTls);
@@ -120,11 +135,14 @@ internal sealed class GrpcPorts(AgentConfig config, GrpcHost host, TimerWheel ti
     }
 
     private SingleProtocolServer CreateServer(Func<TlsHandshake>? handshake, bool allowsPlaintext = false) => new(
-        connection => ServeAsync(connection, allowsPlaintext && connection.Tls is null ? host.Public : Methods),
+        connection => ServeAsync(connection, allowsPlaintext && connection.Tls is null ? host.Public : SelectMethods(connection)),
         handshake, config.Limits.RpcHandshakeTimeout, timers, logger)
     {
         AllowsPlaintext = allowsPlaintext,
     };
+
+    private GrpcRouter SelectMethods(TcpConnection connection) =>
+        RestrictsMethods && connection.Tls is { PeerVerified: false } ? UnverifiedMethods : Methods;
 
     private async Task ServeAsync(TcpConnection connection, GrpcRouter methods)
     {
@@ -173,7 +191,7 @@ internal sealed class GrpcPorts(AgentConfig config, GrpcHost host, TimerWheel ti
         return new SingleProtocolServer(
             connection => IsOfPeer(connection.Tls!.SelectedName)
                 ? ServePeerAsync(connection, peers.Methods)
-                : ServeAsync(connection, Methods),
+                : ServeAsync(connection, SelectMethods(connection)),
             () => new TlsHandshake(name => IsOfPeer(name) ? peers.CreateHandshakeAsync(name) : new(handshake!())),
             config.Limits.RpcHandshakeTimeout, timers, logger);
 

@@ -29,6 +29,7 @@ internal sealed class GrpcRouter(OpenCount streams, IMetrics metrics, ILogger lo
 
     private readonly Dictionary<string, Func<Http2Stream, ReadOnlyMemory<byte>, ValueTask<GrpcStatus>>> _methods = [];
     private readonly HashSet<string> _bidirectional = [];
+    private readonly HashSet<string> _restricted = [];
 
     public static HeaderField ContentType { get; } = new("content-type", "application/grpc");
 
@@ -85,6 +86,18 @@ internal sealed class GrpcRouter(OpenCount streams, IMetrics metrics, ILogger lo
         var copy = new GrpcRouter(streams, metrics, logger);
         foreach (var (path, handler) in _methods) copy.Add(path, handler);
         copy._bidirectional.UnionWith(_bidirectional);
+        copy._restricted.UnionWith(_restricted);
+        return copy;
+    }
+
+    /// <summary>Marks a method that signs certificates or serves xDS, for <see cref="DenyRestricted"/>.</summary>
+    public void Restrict(string path) => _restricted.Add(path);
+
+    /// <summary>Returns a copy whose restricted methods only return the status.</summary>
+    public GrpcRouter DenyRestricted(GrpcStatus status)
+    {
+        GrpcRouter copy = Copy();
+        foreach (string path in _restricted) copy._methods[path] = (_, _) => new(status);
         return copy;
     }
 

@@ -7,7 +7,7 @@ namespace Consul.Fast.Net.Tls;
 /// <param name="Protocol">The negotiated TLS version.</param>
 /// <param name="Alpn">The negotiated ALPN protocol; empty if none.</param>
 /// <param name="PeerCertificate">Null if the peer presented none. Valid for the lifetime of the connection.</param>
-/// <param name="PeerVerified">True if a peer certificate was required, and it was issued by a trusted CA and has the required name.</param>
+/// <param name="PeerVerified">True if a peer certificate was requested, was issued by a trusted CA, and has the required name.</param>
 /// <param name="IsOwnServer">True if the peer is verified and has a server certificate of the local datacenter.</param>
 public sealed record TlsConnectionInfo(
     SslProtocols Protocol, string Alpn, X509Certificate2? PeerCertificate, bool PeerVerified, bool IsOwnServer)

@@ -140,7 +140,8 @@ public sealed class TlsContext
     /// </summary>
     public TlsHandshake ForHttps()
     {
-        TlsHandshake handshake = ForClients(_material.Settings.VerifiesHttps);
+        TlsSettings settings = _material.Settings;
+        TlsHandshake handshake = ForClients(settings.VerifiesHttps, settings.RequestsHttpsCertificate);
         handshake.Server!.ApplicationProtocols = s_web;
         // Without client certificates, resumption skips no verification and is much cheaper.
         handshake.Server.AllowTlsResume = !handshake.Server.ClientCertificateRequired;
@@ -213,14 +214,14 @@ public sealed class TlsContext
     /// <summary>Returns true if the certificate is a trusted CA, which need not be a root.</summary>
     public bool IsCa(X509Certificate2 certificate) => _material.IsTrusted(certificate);
 
-    private TlsHandshake ForClients(bool demanded)
+    private TlsHandshake ForClients(bool demanded, bool requested = false)
     {
         TlsMaterial material = _material;
-        var verifier = new PeerVerifier(material, demanded, name: null);
+        var verifier = new PeerVerifier(material, demanded, name: null) { VerifiesOptional = requested };
         return new TlsHandshake(verifier, new SslServerAuthenticationOptions
         {
             ServerCertificateContext = material.Certificate,
-            ClientCertificateRequired = demanded,
+            ClientCertificateRequired = demanded || requested,
             CertificateChainPolicy = verifier.Policy(peerIsServer: false, _time.GetUtcNow()),
             EnabledSslProtocols = material.Protocols,
             CipherSuitesPolicy = material.Ciphers,

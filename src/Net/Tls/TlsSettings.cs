@@ -32,6 +32,11 @@ public sealed record TlsSettings
     /// <summary>Like <c>VerifyIncoming</c>, but only for HTTPS.</summary>
     public bool VerifyIncomingHttps { get; init; }
 
+    /// <summary>
+    /// Makes HTTPS verify a client's certificate, but accept every client. The caller checks <see cref="TlsConnectionInfo.PeerVerified"/>.
+    /// </summary>
+    public bool RequestsHttpsCertificate { get; init; }
+
     /// <summary>Requires outgoing connections to use TLS and the server's certificate to come from a trusted CA.</summary>
     public bool VerifyOutgoing { get; init; }
 

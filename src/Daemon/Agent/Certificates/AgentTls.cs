@@ -153,6 +153,11 @@ internal sealed partial class AgentTls
         return GetFiles(files) with
         {
             VerifyIncomingHttps = config.Tls.VerifyIncomingGrpc,
+            // A port that the operator has not opened must not give out the keys that the other ports protect.
+            RequestsHttpsCertificate = config is
+            {
+                Tls.ImpliesVerifyIncomingGrpc: true, Ports: { GrpcTls: > 0, GrpcTlsIsDefault: true }, Acl.AppliedPolicy: "allow",
+            },
             AwaitsCertificate = mayUseIssued && config.GetsCertificateFromServers && files.CertFile.Length == 0,
         };
     }

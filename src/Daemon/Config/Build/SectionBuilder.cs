@@ -190,6 +190,8 @@ internal sealed class SectionBuilder(ConfigReader reader, ConfigEnvironment envi
             VerifyIncomingRpc = reader.Flag("verify_incoming_rpc"),
             VerifyIncomingHttps = reader.Flag("verify_incoming_https"),
             VerifyIncomingGrpc = reader.Flag("tls.grpc.verify_incoming"),
+            ImpliesVerifyIncomingGrpc = !reader.Has("tls.grpc.verify_incoming")
+                && (reader.Flag("verify_incoming") || (reader.Flag("verify_incoming_rpc") && reader.Flag("verify_incoming_https"))),
             GrpcUsesAutoCertificate = reader.Flag("tls.grpc.use_auto_cert"),
             VerifyOutgoing = reader.Flag("verify_outgoing") || hostname,
             VerifyServerHostname = hostname,

@@ -43,6 +43,9 @@ internal sealed record TlsConfig
     /// <summary>Whether the gRPC listener requires client certificates. <c>VerifyIncoming</c> does not apply to it.</summary>
     public bool VerifyIncomingGrpc { get; init; }
 
+    /// <summary>Whether RPC and HTTPS both require client certificates, and no setting says whether the gRPC listener does.</summary>
+    public bool ImpliesVerifyIncomingGrpc { get; init; }
+
     /// <summary>Whether the gRPC listener uses the certificate that the servers issue, unless it has a certificate file.</summary>
     public bool GrpcUsesAutoCertificate { get; init; }
 

@@ -137,7 +137,8 @@ internal static partial class KeyTable
         new("unix_sockets.mode", KeyType.String, Description: "The permission bits of the sockets, in octal."),
         new("unix_sockets.user", KeyType.String, Description: "The user that owns the sockets, as a name or UID."),
         new("verify_incoming", KeyType.Bool, Reloadable: true, Default: false,
-            Description: "Requires a client certificate on incoming RPC and HTTPS connections."),
+            Description: "Requires a client certificate on incoming RPC and HTTPS connections, and for xDS and signing on the "
+                + "[default gRPC port](compatibility.md#grpc-ports) unless ACLs deny by default."),
         new("verify_incoming_https", KeyType.Bool, Reloadable: true, Default: false,
             Description: "Requires a client certificate on incoming HTTPS connections."),
         new("verify_incoming_rpc", KeyType.Bool, Reloadable: true, Default: false,

@@ -24,7 +24,8 @@ internal sealed class CaGrpcService(IServerContext server, LeaderGate gate, Grpc
 
     public void AddTo(GrpcRouter router) => router
         .Add(Prefix + "WatchRoots", (stream, _) => WatchRootsAsync(stream))
-        .Add(Prefix + "Sign", GrpcSignRequestProtobuf.Read, SignAsync);
+        .Add(Prefix + "Sign", GrpcSignRequestProtobuf.Read, SignAsync)
+        .Restrict(Prefix + "Sign");
 
     /// <returns>Null until the CA has been initialized.</returns>
     private static byte[]? EncodeRoots(ClusterState state, WatchSet watches)

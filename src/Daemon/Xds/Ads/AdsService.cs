@@ -18,7 +18,11 @@ internal sealed class AdsService(GrpcRouter router, AdsContext context, IMetrics
 
     /// <summary>Registers a method. Call before the ports open.</summary>
     /// <param name="run">Serves a stream until it is closed, or throws <see cref="AdsException"/> to end it.</param>
-    public void Add(string path, Func<AdsStream, Task> run) => router.AddBidirectional(path, call => ServeAsync(call, run));
+    public void Add(string path, Func<AdsStream, Task> run)
+    {
+        router.AddBidirectional(path, call => ServeAsync(call, run));
+        router.Restrict(path);
+    }
 
     private async ValueTask<GrpcStatus> ServeAsync(Http2Stream call, Func<AdsStream, Task> run)
     {
