@@ -36,7 +36,7 @@ internal static class ApiRoutes
         new TxnEndpoint(services).Map(routes);
         new PreparedQueryEndpoint(services, caches.Cache, memory).Map(routes);
         new CatalogEndpoint(services, caches.Cache, memory).Map(routes);
-        new ConfigEntryEndpoint(services).Map(routes);
+        new ConfigEntryEndpoint(services, callers).Map(routes);
         new DiscoveryChainEndpoint(caches.Cache).Map(routes);
         new HealthEndpoint(services, caches.Cache, caches.Views, memory).Map(routes);
         new StreamEndpoint(caches.Events, services, caches.Contacts).Map(routes);

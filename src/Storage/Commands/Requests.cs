@@ -38,6 +38,10 @@ public sealed record RegisterRequest : OrderedWrite, IIdentifiedWrite, IKeyWrite
     [Field(OmitEmptyInMsgPack = true, NotInJson = true)]
     public bool RemovesLocality { get; init; }
 
+    /// <summary>Tells a registration through the HTTP API from an agent's sync. The leader clears it before the Raft log.</summary>
+    [Field(OmitEmptyInMsgPack = true, NotInJson = true)]
+    public bool HasEscapeHatchFromApi { get; init; }
+
     public string Token { get; init; } = "";
 
     [Field("WriteID", Level = WriteId.Level, Feature = WriteId.FeatureName, NotInJson = true)]

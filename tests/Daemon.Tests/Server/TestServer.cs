@@ -381,7 +381,7 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
         new AuthorizeEndpoint(_cache, new AgentAuthorization(Tokens, Delivery, "n1")).Map(routes);
         new FederationEndpoint(Services).Map(routes);
         new CoordinateEndpoint(Services, () => CoordinatesDisabled).Map(routes);
-        new ConfigEntryEndpoint(Services).Map(routes);
+        new ConfigEntryEndpoint(Services, Tokens).Map(routes);
         new DiscoveryChainEndpoint(_cache).Map(routes);
         new StatusEndpoint(Services).Map(routes);
         new OperatorRaftEndpoint(Services).Map(routes);

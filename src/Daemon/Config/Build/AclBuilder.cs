@@ -27,7 +27,7 @@ internal sealed class AclBuilder(ConfigReader reader)
         EnableKeyListPolicy = reader.Flag(reader.Choose("acl.enable_key_list_policy", "acl_enable_key_list_policy")),
         EnableTokenPersistence = reader.Flag("acl.enable_token_persistence"),
         EnableTokenReplication = reader.Flag(reader.Choose("acl.enable_token_replication", "enable_acl_replication")),
-        RestrictEscapeHatches = reader.Flag("acl.restrict_escape_hatches"),
+        RestrictEscapeHatches = reader.Has("acl.restrict_escape_hatches") ? reader.Flag("acl.restrict_escape_hatches") : null,
         InitialAgentTokens = reader.StringMap("acl.initial_tokens.agent"),
         InitialDnsTokens = reader.StringMap("acl.initial_tokens.dns"),
         Tokens = new AclTokens

@@ -30,8 +30,8 @@ internal sealed record AclConfig
 
     public bool EnableTokenReplication { get; init; }
 
-    /// <summary>Whether Envoy's escape hatches need <c>mesh:write</c>. Otherwise their use without it is only logged.</summary>
-    public bool RestrictEscapeHatches { get; init; }
+    /// <summary>Whether Envoy's escape hatches need <c>mesh:write</c>. If null, only new or changed ones in the HTTP API do.</summary>
+    public bool? RestrictEscapeHatches { get; init; }
 
     public AclTokens Tokens { get; init; } = new();
 

@@ -11,7 +11,7 @@ internal static partial class KeyTable
             Description: "Maps node names to secret IDs. Each token gets the node identity of its node."),
         new("acl.initial_tokens.dns", KeyType.StringMap,
             Description: "Maps node names to secret IDs. Each token gets the policy `agent-dns`, which reads all nodes and services."),
-        new("acl.restrict_escape_hatches", KeyType.Bool, Default: false,
+        new("acl.restrict_escape_hatches", KeyType.Bool, ComputedDefault: "only new or changed ones in the HTTP API",
             Description: "Requires `mesh:write` for [Envoy escape hatches](mesh.md#escape-hatches). Set it on all agents. "
                 + "Written by `init`."),
         new("api_version", KeyType.String, Default: "1.10",

@@ -17,6 +17,10 @@ internal readonly record struct EscapeHatchUse(string Name, object? Value)
         EscapeHatch.PublicListenerKey, ListenerKey, ChainClusters.ClusterJsonKey,
     ];
 
+    /// <summary>Allocates nothing for a service that is not a proxy.</summary>
+    public static bool HasAny(ServiceProxy proxy) =>
+        proxy is not { Config: null, Upstreams: null, EnvoyExtensions: null } && Find(proxy).Any();
+
     public static IEnumerable<EscapeHatchUse> Find(ServiceProxy proxy) =>
         Find(proxy.Config).Concat((proxy.Upstreams ?? []).SelectMany(static upstream => Find(upstream.Config)))
             .Concat(Find(proxy.EnvoyExtensions));

@@ -78,7 +78,8 @@ internal readonly struct TxnAuthorization(
 
     private bool MayRun(TxnServiceOp op) => IsDelete(op.Verb) && state.NodeService(op.Node, op.Service.Id) is { } stored
         ? authorizer.MayWrite(AccessResource.Service, stored.Service)
-        : Catalog.MayWriteService(op.Node, op.Service) && (IsDelete(op.Verb) || escapeHatches.Allows(authorizer, op.Service, state));
+        : Catalog.MayWriteService(op.Node, op.Service)
+            && (IsDelete(op.Verb) || escapeHatches.Allows(authorizer, op.Node, op.Service, state));
 
     private bool MayRun(TxnCheckOp op)
     {

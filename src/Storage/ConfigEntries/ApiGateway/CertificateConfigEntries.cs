@@ -14,6 +14,8 @@ public sealed partial record InlineCertificateConfigEntry : ConfigEntryBase, ICo
 
     public string Certificate { get; init; } = "";
 
+    /// <summary>Responses have it only if the token has <c>mesh:write</c>.</summary>
+    [Field(OmitEmpty = true)]
     public string PrivateKey { get; init; } = "";
 
     IConfigEntry IConfigEntry.Normalize() =>

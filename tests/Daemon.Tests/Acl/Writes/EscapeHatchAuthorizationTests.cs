@@ -2,8 +2,10 @@ using System.Text.RegularExpressions;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Envoy.EscapeHatches;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Tests.Pools;
 using Consul.Fast.Daemon.Tests.Server;
+using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Acl.Writes;
@@ -22,8 +24,9 @@ public sealed partial class EscapeHatchAuthorizationTests
     private const string Lua = """ "EnvoyExtensions":[{"Name":"builtin/lua","Arguments":{"Listener":"inbound","Script":"one"}}]""";
     private const string Upstream = """ "Upstreams":[{"DestinationName":"db","LocalBindPort":1,"Config":{"EnvoyClusterJSON":"{}"}}]""";
 
-    private static readonly AclConfig s_lenient = new() { Enabled = true, DefaultPolicy = "deny" };
-    private static readonly AclConfig s_restricted = s_lenient with { RestrictEscapeHatches = true };
+    private static readonly AclConfig s_default = new() { Enabled = true, DefaultPolicy = "deny" };
+    private static readonly AclConfig s_lenient = s_default with { RestrictEscapeHatches = false };
+    private static readonly AclConfig s_restricted = s_default with { RestrictEscapeHatches = true };
 
     [Theory]
     [InlineData("agent/service/register", """{"Name":"web-proxy",""" + Proxy + Tracing + "}}")]
@@ -39,18 +42,49 @@ public sealed partial class EscapeHatchAuthorizationTests
     [InlineData("config", Defaults + """ "UpstreamConfig":{"Defaults":{"EnvoyListenerJSON":"{}"}}}""")]
     [InlineData("config", Defaults + """ "UpstreamConfig":{"Overrides":[{"Name":"db","EnvoyClusterJSON":"{}"}]}}""")]
     [InlineData("config", Defaults + """ "EnvoyExtensions":[{"Name":"builtin/lua","Arguments":{"ProxyType":"connect-proxy","Listener":"inbound","Script":"-"}}]}""")]
-    public async Task Setting_requires_mesh_write(string route, string body, bool isGateway = false)
+    public async Task Only_an_unchanged_one_needs_no_mesh_write_by_default(string route, string body, bool isGateway = false)
     {
         string rules = isGateway ? Team + "\nservice_prefix \"\" { policy = \"read\" }" : Team;
         await using GuardedAgent lenient = await GuardedAgent.StartAsync(s_lenient);
-        await using GuardedAgent restricted = await GuardedAgent.StartAsync(s_restricted);
-        Assert.Equal(200, (await WriteAsync(lenient, rules)).Status);
-        Reply denied = await WriteAsync(restricted, rules);
-        Assert.Contains("Permission denied", denied.Body, StringComparison.Ordinal);
-        if (route != "txn") Assert.Contains("mesh:write", denied.Body + denied.Header("X-Consul-Denied"), StringComparison.Ordinal);
-        Assert.Equal(200, (await WriteAsync(restricted, rules + "\nmesh = \"write\"")).Status);
+        Assert.Equal(200, (await WriteAsync(lenient, rules, body)).Status);
+        string changed = body.Replace("\"{}\"", "\"{ }\"").Replace("\"x\"", "\"y\"").Replace("\"one\"", "\"two\"").Replace("\"-\"", "\"--\"");
+        foreach (AclConfig acl in new[] { s_default, s_restricted })
+        {
+            await using GuardedAgent agent = await GuardedAgent.StartAsync(acl);
+            AssertDenied(await WriteAsync(agent, rules, body));
+            Assert.Equal(200, (await WriteAsync(agent, rules + "\nmesh = \"write\"", body)).Status);
+            AssertDenied(await WriteAsync(agent, rules, changed));
+            Assert.Equal(acl == s_default, (await WriteAsync(agent, rules, body)).Status == 200);
+        }
 
-        async Task<Reply> WriteAsync(GuardedAgent agent, string rules) => await agent.SendAsync("PUT", "/v1/" + route, body, await agent.SecretAsync(rules));
+        async Task<Reply> WriteAsync(GuardedAgent agent, string rules, string body) =>
+            await agent.SendAsync("PUT", "/v1/" + route, body, await agent.SecretAsync(rules));
+
+        void AssertDenied(Reply reply)
+        {
+            Assert.Contains("Permission denied", reply.Body, StringComparison.Ordinal);
+            if (route != "txn") Assert.Contains("mesh:write", reply.Body + reply.Header("X-Consul-Denied"), StringComparison.Ordinal);
+        }
+    }
+
+    [Theory]
+    [InlineData(null, true)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    public async Task Sync_of_an_agent_is_denied_only_by_the_setting(bool? setting, bool isAllowed)
+    {
+        await using GuardedAgent agent = await GuardedAgent.StartAsync(s_default with { RestrictEscapeHatches = setting });
+        var proxy = new ServiceProxy { DestinationServiceName = "web", Config = new FreeMap([new("envoy_tracing_json", "{}")]) };
+        RpcResult<bool> result = await agent.Server.Services.CallAsync(CatalogMethods.Register, new RegisterRequest
+        {
+            Datacenter = "dc1",
+            Node = "n1",
+            Address = "10.0.0.1",
+            Service = new NodeService { Kind = ServiceKinds.ConnectProxy, Service = "web-proxy", Port = 21000, Proxy = proxy },
+            Token = await agent.SecretAsync(Team),
+        });
+        Assert.Equal(isAllowed, result.Error is null);
+        Assert.Equal(!isAllowed, RpcErrors.IsPermissionDenied(result.Error ?? ""));
     }
 
     /// <summary>An agent merges the defaults into the registrations that it sends with the service's token.</summary>
@@ -78,14 +112,14 @@ public sealed partial class EscapeHatchAuthorizationTests
     }
 
     [Fact]
-    public void Without_the_setting_a_use_is_logged()
+    public void Use_that_the_setting_permits_is_logged()
     {
         var log = new LogLines();
         var authorization = new EscapeHatchAuthorization(s_lenient, TimeProvider.System, log);
         static NodeService With(string key) => new() { Service = "web", Proxy = new ServiceProxy { Config = new FreeMap([new(key, "x")]) } };
-        Assert.True(authorization.Allows(Authorizer.DenyAll, With("protocol")));
+        Assert.True(authorization.Allows(Authorizer.DenyAll, With("protocol"), replaced: null));
         Assert.Empty(log.Lines);
-        Assert.True(authorization.Allows(Authorizer.DenyAll, With("EnvoyTracingJson")));
+        Assert.True(authorization.Allows(Authorizer.DenyAll, With("EnvoyTracingJson"), replaced: null));
         Assert.EndsWith("kind=service name=web setting=envoy_tracing_json", Assert.Single(log.Lines), StringComparison.Ordinal);
     }
 

@@ -86,8 +86,6 @@ public sealed class DoctorCertificateTests
         using StubAgent agent = CreateAgent(Voter("s1"))
             .Respond("GET /v1/config/inline-certificate?stale=", JsonSerializer.Serialize(new[] { new { Name = "shop", Certificate = pem } }));
         Assert.StartsWith(expected, (await agent.Run("doctor", "-only=certificates")).Out, StringComparison.Ordinal);
-        Assert.Contains(
-            "can read the private key of inline-certificate shop", (await agent.Run("doctor", "-only=settings")).Out, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -124,7 +124,8 @@ internal sealed class AgentServicesEndpoint(
 
     private string? Authorize(Authorizer authorizer, NodeService service) =>
         LocalEntryAuthorization.AuthorizeService(authorizer, service, agent.State)
-        ?? (escapeHatches.Allows(authorizer, service) ? null : AccessErrors.Missing("mesh:write", $"escape hatches of {service.Service}"));
+        ?? (escapeHatches.Allows(authorizer, service, agent.State.Service(service.Id))
+            ? null : AccessErrors.Missing("mesh:write", $"escape hatches of {service.Service}"));
 
     private async ValueTask DeregisterAsync(HttpExchange exchange, Authorizer caller)
     {

@@ -3,6 +3,7 @@ using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Cache;
 using Consul.Fast.Daemon.Config.Definitions;
 using Consul.Fast.Daemon.Datacenters;
+using Consul.Fast.Daemon.Envoy.EscapeHatches;
 using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Rpc;
@@ -117,6 +118,7 @@ internal sealed class CatalogEndpoint(RpcServices services, AgentCache cache, Re
         {
             Datacenter = request.Datacenter.Length == 0 ? exchange.Options.Datacenter : request.Datacenter,
             Token = exchange.Token(),
+            HasEscapeHatchFromApi = request.Service is not null && EscapeHatchUse.HasAny(request.Service.Proxy),
         }));
     }
 

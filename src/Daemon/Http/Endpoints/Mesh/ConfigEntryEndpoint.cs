@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Envoy.Validation;
 using Consul.Fast.Daemon.Filter;
 using Consul.Fast.Daemon.Http.Routing;
@@ -14,7 +15,7 @@ using Microsoft.AspNetCore.Http;
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary><c>/v1/config</c>: configuration entries.</summary>
-internal sealed class ConfigEntryEndpoint(RpcServices services)
+internal sealed class ConfigEntryEndpoint(RpcServices services, ITokenResolver tokens)
 {
     private static readonly Action<Utf8JsonWriter, IReadOnlyList<IConfigEntry>> s_writeList =
         JsonLists.Writer<IConfigEntry>(ConfigEntryJson.Write);
@@ -23,7 +24,7 @@ internal sealed class ConfigEntryEndpoint(RpcServices services)
 
     public void Map(RouteTable routes)
     {
-        var get = ReadRoute.Create(services.Fetch(ConfigEntryMethods.Get), s_style, parse: ParseKindAndName, render: RenderEntryAsync);
+        var get = ReadRoute.Create<ConfigEntryQuery, IConfigEntry?>(FetchAsync, s_style, parse: ParseKindAndName, render: RenderEntryAsync);
         var list = ReadRoute.Create<ConfigEntryQuery, ConfigEntryList>(
             FetchListAsync, s_style,
             parse: ParseKindAndName,
@@ -81,7 +82,6 @@ internal sealed class ConfigEntryEndpoint(RpcServices services)
     private static void AddWarnings(HttpExchange exchange, IConfigEntry entry)
     {
         if (InactiveSettings.Describe(entry) is { } inactive) exchange.Warn(inactive);
-        if (entry is InlineCertificateConfigEntry) exchange.Warn(GatewayKeyWarning.Format(entry.Name));
         foreach (string warning in IneffectiveValues.Find(entry)) exchange.Warn(warning);
     }
 
@@ -98,6 +98,20 @@ internal sealed class ConfigEntryEndpoint(RpcServices services)
         ? response.NotFoundAsync($"Config entry not found for {GoText.Quote(request.Kind)} / {GoText.Quote(request.Name)}")
         : response.JsonAsync(entry, ConfigEntryJson.Write);
 
+    private static IConfigEntry WithoutKey(IConfigEntry entry) =>
+        entry is InlineCertificateConfigEntry certificate ? certificate with { PrivateKey = "" } : entry;
+
+    /// <summary>The servers send private keys to every token with <c>mesh:read</c>, because the agents of gateways need them.</summary>
+    private async ValueTask<bool> HidesKeysAsync(ConfigEntryQuery request) =>
+        await tokens.ResolveAsync(request.Token) is not { Error: null } caller || !caller.Authorizer.MayWrite(AccessResource.Mesh);
+
+    private async ValueTask<RpcResult<IConfigEntry?>> FetchAsync(ConfigEntryQuery request)
+    {
+        RpcResult<IConfigEntry?> found = await services.ReadAsync(ConfigEntryMethods.Get, request);
+        return found is { Error: null, Value: InlineCertificateConfigEntry entry } && await HidesKeysAsync(request)
+            ? RpcResult<IConfigEntry?>.Ok(WithoutKey(entry), found.Meta) : found;
+    }
+
     /// <summary>Reads the entries and filters them on the agent, because Consul 1.10 servers do not filter config entries.</summary>
     private async ValueTask<RpcResult<ConfigEntryList>> FetchListAsync(ConfigEntryQuery request)
     {
@@ -105,7 +119,10 @@ internal sealed class ConfigEntryEndpoint(RpcServices services)
         if (!FilterExpression.TryCompile(request.Filter, selectors, out Predicate<IConfigEntry>? test, out string invalid))
             return RpcResult<ConfigEntryList>.Fail(invalid);
         RpcResult<ConfigEntryList> all = await services.ReadAsync(ConfigEntryMethods.List, request);
-        if (all.Error is not null || test is null) return all;
+        if (all.Error is not null) return all;
+        if (all.Value.Entries.Any(static entry => entry is InlineCertificateConfigEntry) && await HidesKeysAsync(request))
+            all = RpcResult<ConfigEntryList>.Ok(all.Value with { Entries = [.. all.Value.Entries.Select(WithoutKey)] }, all.Meta);
+        if (test is null) return all;
         RpcResult<IReadOnlyList<IConfigEntry>> selected = await FilterRunner.SelectAsync(all.Value.Entries, test);
         return selected.Error is { } error
             ? RpcResult<ConfigEntryList>.Fail(error) : RpcResult<ConfigEntryList>.Ok(all.Value with { Entries = selected.Value }, all.Meta);

@@ -89,7 +89,10 @@ internal sealed class CatalogService
     {
         ClusterState state = _server.Store.Current;
         if (new CatalogAuthorization(authorizer, state).Authorize(ref request, _server.Datacenter) is { } error) return error;
-        return request.Service is null || _escapeHatches.Allows(authorizer, request.Service, state) ? null : AccessErrors.PermissionDenied;
+        bool mayBeSync = !request.HasEscapeHatchFromApi;
+        if (!mayBeSync) request = request with { HasEscapeHatchFromApi = false };
+        return request.Service is null || _escapeHatches.Allows(authorizer, request.Node, request.Service, state, mayBeSync)
+            ? null : AccessErrors.PermissionDenied;
     }
 
     private async ValueTask<RpcResult<bool>> DeregisterAsync(DeregisterRequest request, ResolvedToken caller)
