@@ -1,5 +1,4 @@
 # Runs doctor, and reads health, logs and Raft state. It changes nothing and reads no KV data, but keyring:read reveals the gossip key.
-# operator:read reveals the private keys of inline-certificate entries. If you have any, add mesh = "deny", which also hides routes.
 agent_prefix "" { policy = "read" }
 node_prefix "" { policy = "read" }
 service_prefix "" { policy = "read" }
