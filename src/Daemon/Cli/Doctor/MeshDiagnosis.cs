@@ -73,10 +73,6 @@ internal sealed class MeshDiagnosis(DoctorClient client, Diagnosis diagnosis, Re
         string? inactive = ConfigEntryLevels.IsNewerKind(kind) ? InactiveSettings.DescribeKind(kind, name)
             : decoded is null ? null : InactiveSettings.Describe(decoded);
         if (inactive is not null) yield return new Finding(Areas.Settings, Severity.Advisory, inactive, remedy);
-        // The remedy of other findings would print the key.
-        if (kind == ConfigEntryKinds.InlineCertificate)
-            yield return new Finding(Areas.Settings, Severity.Advisory, GatewayKeyWarning.Format(name), "");
-
         if (KeyServerTrust.Check(decoded) is { } unverified)
             yield return new Finding(Areas.Settings, Severity.Advisory, unverified, remedy);
 

@@ -68,8 +68,8 @@ internal sealed class ConfigEntryService(IServerContext server, BlockingQuery qu
         if (!server.Config.ApiVersion.StoresEmptySplitHeaders && server.Store.Current.Level == 0)
             entry = ConfigEntryRules.WithoutEmptyHeaders(entry);
         if (ConfigEntryRules.Check(entry) is { } error) return Reject(entry, error);
-        if (!ConfigEntryAuthorization.MayWrite(authorizer, entry, Stored(entry)) || !_escapeHatches.Allows(authorizer, entry))
-            return Deny(entry);
+        if (!ConfigEntryAuthorization.MayWrite(authorizer, entry, Stored(entry))) return Deny(entry);
+        if (!_escapeHatches.Allows(authorizer, entry, Stored(entry))) return Deny(entry);
         foreach (string warning in ConfigEntryRules.Warnings(entry)) ConfigEntryLog.Warning(logger, warning);
         if ((SubsetFilters.Check(entry) ?? CheckPermissive(entry)) is { } invalid) return Reject(entry, invalid);
         if (EnvoyEntryRules.Check(entry, Stored(entry)) is { } unusable) return Reject(entry, unusable);
