@@ -100,8 +100,9 @@ internal static class ConfigLoader
 
         var builder = new ConfigBuilder(merged, devMode, environment) { MayImport = input.MayImport && !input.DefinitionsOnly };
         AgentConfig config = builder.Build(input.DefinitionsOnly);
-        if (config.ApiVersion.RejectsUnknownConfigFormat && skipped.Find(paths.Contains) is { } named)
-            throw new ConfigException($"file {named} has unknown extension; rename it to end in .hcl or .json, or set -config-format");
+        string? unreadFile = skipped.Find(paths.Contains) is { } named
+            ? $"file {named} has unknown extension; rename it to end in .hcl or .json, or set -config-format" : null;
+        if (unreadFile is not null && config.ApiVersion.RejectsUnknownConfigFormat) throw new ConfigException(unreadFile);
         warnings.AddRange(builder.Warnings);
         if (variables.IsHelmImage && !input.DefinitionsOnly && merged["api_version"] is null && config.ApiVersion != ApiVersion.V121)
             warnings.Add(HelmWarning);
@@ -112,7 +113,6 @@ internal static class ConfigLoader
         IReadOnlyList<string> notYet = builder.NotYetEffective;
         config = config with
         {
-            StartError = new OmittedSettings(image, imageSettings, layers, config).FindError(imageFiles?.Omitted ?? []),
             WithoutEffect = [.. notYet, .. enterprise, .. builder.IgnoredKeys, .. UnusedInput.FindKeys(merged, layers)],
             IgnoredSources =
             [
@@ -122,6 +122,9 @@ internal static class ConfigLoader
                 .. UnusedInput.FindFiles(skipped, merged, variables.ValueFiles).Select(static file => $"file {file}"),
             ],
         };
+        string? omission = new OmittedSettings(image, imageSettings, layers, config).FindError(imageFiles?.Omitted ?? []);
+        string? gap = new MissingProtections(merged, layers).FindError(config, environment.Variables);
+        config = config with { StartError = unreadFile ?? omission ?? gap };
         return new LoadedConfig(config, warnings, notYet, merged, environment)
         {
             Layers = layers,
@@ -164,19 +167,8 @@ internal static class ConfigLoader
         .. layers.SelectMany(static layer => layer.Assignments).Select(static each => each.NearMiss).OfType<NearMiss>().Distinct(),
         .. ShortVariables.Find(environment.Variables, merged, devMode),
         .. SecretReferences.Remove(merged, () => SettingOrigins.Trace(merged, layers, environment)),
-        .. FindForgottenAclSwitch(merged),
+        .. new MissingProtections(merged, layers).FindForgottenAclSwitch(),
     ];
-
-    /// <summary>The legacy <c>acl_datacenter</c> enables ACLs too. With auto-config, the servers supply the switch later.</summary>
-    private static IEnumerable<NearMiss> FindForgottenAclSwitch(ConfigObject merged)
-    {
-        if ((Get("acl.enabled") ?? Get("acl_datacenter")) is not null || Get("auto_config.enabled") is true) yield break;
-        string? setting = (Get("acl.default_policy") ?? Get("acl_default_policy")) is "deny" ? "acl.default_policy"
-            : (Get("acl.tokens.master") ?? Get("acl_master_token")) is string { Length: > 0 } ? "the initial management token" : null;
-        if (setting is not null) yield return new($"{setting} without acl.enabled", "ACLs are off; set acl.enabled to true, or to false");
-
-        object? Get(string key) => merged.At(SchemaNode.Root.PathTo(key));
-    }
 
     private static IEnumerable<string> FindOtherSecretVariables(List<ConfigLayer> layers, ConfigEnvironment environment)
     {

@@ -58,6 +58,8 @@ internal sealed class ValidateCommand : FlagCommand
             if (_quiet.Value) return ExitCode.Success;
             string[] warnings = [.. loaded.Warnings, .. preflight.Warnings, .. EffectNotes.Describe(loaded)];
             foreach (string warning in warnings) context.Error.WriteLine(warning);
+            // The agent may have further sources, and a reload accepts these files.
+            if (loaded.Config.StartError is { } obstacle) context.Error.WriteLine($"No agent starts with these files alone: {obstacle}");
             context.Out.WriteLine("Configuration is valid!");
             return ExitCode.Success;
         }

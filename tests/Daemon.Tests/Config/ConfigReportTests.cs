@@ -129,7 +129,7 @@ public sealed class ConfigReportTests : IDisposable
     }
 
     [Theory]
-    [InlineData("CONSUL_ACL_ENABLED", "true")]
+    [InlineData("CONSUL_DATACENTER", "dc2")]
     [InlineData("CONSUL_FAST_ACL_TOKENS_INITIAL_MANAGEMENT", "${TOKEN}")]
     [InlineData("CONSUL_FAST_RETRY_JOIN", "10.0.0.1 # a server")]
     public async Task Strict_fails_on_a_near_miss(string variable, string value)
@@ -139,6 +139,15 @@ public sealed class ConfigReportTests : IDisposable
         CliRun run = await RunAgent("-validate", "-strict");
         Assert.Equal(1, run.Exit);
         Assert.Contains($"environment variable {variable} is ignored\n", run.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Variable_that_leaves_acls_off_fails_the_validation()
+    {
+        _variables["CONSUL_ACL_ENABLED"] = "true";
+        CliRun run = await RunAgent("-validate");
+        Assert.Equal(1, run.Exit);
+        Assert.Contains("==> environment variable CONSUL_ACL_ENABLED is not a setting", run.Error, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -197,7 +197,7 @@ public sealed class KeyTableTests
             waiting = ["enable_acl_replication"];
         }
 
-        expected = expected with { WithoutEffect = [], IgnoredSources = next.Config.IgnoredSources };
+        expected = expected with { WithoutEffect = [], IgnoredSources = next.Config.IgnoredSources, StartError = null };
         Assert.Equal(Dump(expected), Dump(reloaded with { WithoutEffect = [], WaitForRestart = [] }));
         if (Dump(startup.Config) != Dump(next.Config)) Assert.Equal(waiting, reloaded.WaitForRestart);
     }

@@ -8,6 +8,7 @@ namespace Consul.Fast.Daemon.Tests.Config;
 public sealed class NearMissTests
 {
     private const string Management = "CONSUL_FAST_ACL_TOKENS_INITIAL_MANAGEMENT";
+    private const string Acls = "CONSUL_FAST_ACL_ENABLED=true";
 
     [Theory]
     [InlineData("node_meta.a=1,acl.enabled=true")]
@@ -46,6 +47,62 @@ public sealed class NearMissTests
     public void Acl_setting_without_the_switch_is_reported(string? setting, params string[] inputs) =>
         Assert.Equal(setting is null ? [] : [$"{setting} without acl.enabled"], Load(inputs).Config.IgnoredSources);
 
+    [Theory]
+    [InlineData("ACLs would be off. Rename it to CONSUL_FAST_ACL__ENABLED,", "CONSUL_FAST_ACL_ENABLD=true")]
+    [InlineData("ACLs would be off", "CONSUL_FAST_ALC_ENABLED=true")]
+    [InlineData("ACLs would be off", "CONSUL_FAST_acl_enabled=true", "-server=false")]
+    [InlineData("ACLs would be off. Correct its name", "CONSUL_FAST_ENABLE_ACLS=1")]
+    [InlineData("ACLs would be off. Rename it to CONSUL_FAST_ACL_ENABLED,", "CONSUL_ACL_ENABLED=true")]
+    [InlineData("ACLs would be off", "CONSUL_ACL_TOKENS_INITIAL_MANAGEMENT=s3cret")]
+    [InlineData("ACLs would allow", "CONSUL_FAST_ACL_DEFAULT_POLCY=deny", Acls)]
+    [InlineData("ACLs would allow", "CONSUL_FAST_ACL_POLICY=deny", Acls, "-set=acl.default_policy=allow")]
+    [InlineData("ACLs would allow", "CONSUL_ACL_DEFAULT_POLICY_FILE=/none", Acls)]
+    [InlineData("gossip would not", "CONSUL_FAST_ENCRYPT_KEY=s3cret")]
+    [InlineData("gossip would not be encrypted. Rename it to CONSUL_FAST_ENCRYPT_FILE,", "CONSUL_FAST_ENCRPYT_FILE=/none")]
+    [InlineData("gossip would not", "CONSUL_ENCRYPT=s3cret", "-set=acl.enabled=false")]
+    [InlineData("incoming connections", "CONSUL_FAST_VERIFY_INCOMMING=true", "-set=verify_outgoing=true")]
+    [InlineData("incoming connections", "CONSUL_VERIFY_INCOMING_HTTPS=true", "-set=verify_incoming_rpc=true")]
+    [InlineData("outgoing connections", "CONSUL_FAST_VERIFY_OUTGONG=true", "-set=verify_incoming=true")]
+    [InlineData("the servers' names", "CONSUL_VERIFY_SERVER_HOSTNAME=true", "-set=verify_outgoing=true")]
+    [InlineData("TLS would be off", "CONSUL_FAST_CERT_FLIE=/none")]
+    [InlineData("TLS would be off", "CONSUL_AUTO_ENCRYPT_TLS=true", "-server=false")]
+    public void Variable_whose_protection_stays_off_prevents_the_start(string effect, string variable, params string[] others)
+    {
+        string? error = Load([variable, .. others]).Config.StartError;
+        Assert.StartsWith($"environment variable {variable.Split('=')[0]} is not a setting, so {effect}", error, StringComparison.Ordinal);
+        Assert.DoesNotContain("s3cret", error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("the initial management token", Management + "=s3cret", "-set=connect.enabled=true")]
+    [InlineData("the initial management token", "-set=acl_master_token=${TOKEN}")]
+    [InlineData("acl.default_policy = \"deny\"", "-set=acl_default_policy=deny")]
+    public void Server_without_the_acl_switch_does_not_start(string setting, params string[] inputs) => Assert.Equal(
+        $"this server has {setting}, but ACLs are off; set acl.enabled to true, or to false", Load(inputs).Config.StartError);
+
+    [Theory]
+    [InlineData("CONSUL_FAST_OPTS=-x", "CONSUL_FAST_RETRY_JION=a", "CONSUL_DATACENTER=b", "CONSUL_ACL_TOKEN=a", "CONSUL_TLS_SERVER_NAME=a")]
+    [InlineData("CONSUL_FAST_CFG_FILE=a", "CONSUL_FAST_ALL=1", "CONSUL_FAST_TLS_SERVICE_HOST=10.96.0.1", "CONSUL_FAST_TEST_ACL=1")]
+    [InlineData("CONSUL_FAST_ACL_ENABLD=false", "CONSUL_ACL_ENABLED=no", "CONSUL_FAST_VERIFY_INCOMMING=0")]
+    [InlineData("CONSUL_FAST_ACL__ENABLED=false", "CONSUL_FAST_ACL_ENABLED=true", "CONSUL_FAST_ACL_DEFAULT_POLCY=deny", Management + "=a")]
+    [InlineData("CONSUL_FAST_ACL_ENABLD=true", "CONSUL_FAST_ACL_DOWN_POLCY=deny", Acls)]
+    [InlineData("CONSUL_FAST_ACL_DEFAULT_POLCY=deny", Acls, "-set=acl.default_policy=deny")]
+    [InlineData("CONSUL_FAST_ENCRYPT_KEY=a", "-encrypt=AAECAwQFBgcICQoLDA0ODw==")]
+    [InlineData("CONSUL_FAST_VERIFY_INCOMMING=true", "CONSUL_FAST_TLS_VERSION=a", "-set=verify_incoming=true", "-set=verify_outgoing=true")]
+    [InlineData("-set=acl.default_policy=deny", "-set=connect.enabled=true")]
+    [InlineData("-set=acl.default_policy=deny", "-api-version=1.21")]
+    [InlineData("-set=acl.default_policy=deny", Management + "=a", "-server=false")]
+    [InlineData("-set=acl_datacenter=dc1", Management + "=a")]
+    public void Input_that_loses_no_protection_starts(params string[] inputs) => Assert.Null(Load(inputs).Config.StartError);
+
+    [Fact]
+    public void Reload_accepts_what_prevents_a_start()
+    {
+        LoadedConfig next = Load($"{Management}=a");
+        Assert.NotNull(next.Config.StartError);
+        Assert.Equal("a", ConfigReload.Apply(Load(), next).Acl.Tokens.Master);
+    }
+
     [Fact]
     public void Other_setting_after_a_comma_is_reported_and_stays_in_the_value()
     {
@@ -82,7 +139,7 @@ public sealed class NearMissTests
         Assert.Equal($"environment variable {name}", Assert.Single(loaded.Config.IgnoredSources));
         Assert.EndsWith($"use CONSUL_FAST_{name["CONSUL_".Length..]}", Assert.Single(loaded.Warnings), StringComparison.Ordinal);
         Assert.DoesNotContain("s3cret", loaded.Warnings[0], StringComparison.Ordinal);
-        Assert.Equal(ConfigText.Dump(Load(flags).Config), ConfigText.Dump(loaded.Config with { IgnoredSources = [] }));
+        Assert.Equal(ConfigText.Dump(Load(flags).Config), ConfigText.Dump(loaded.Config with { IgnoredSources = [], StartError = null }));
         Assert.Equal(isAdvisory, EnvironmentSource.IsUnrelated(name));
     }
 

@@ -26,7 +26,7 @@ public sealed class PrecedenceTests : IDisposable
     }
 
     [Fact]
-    public void Named_file_with_an_unknown_extension_is_an_error_with_api_version_1_21()
+    public void Named_file_with_an_unknown_extension_is_an_error()
     {
         Write("acl.conf", "acl { enabled = true }");
         string file = Path.Combine(_folder, "acl.conf");
@@ -35,7 +35,8 @@ public sealed class PrecedenceTests : IDisposable
             Assert.Throws<ConfigException>(() => Load($"-config-file={file}", "-api-version=1.21")).Message, StringComparison.Ordinal);
         Assert.True(Load($"-config-file={file}", "-api-version=1.21", "-config-format=hcl").Config.Acl.Enabled);
         Assert.False(Load($"-config-dir={_folder}", "-api-version=1.21").Config.Acl.Enabled);
-        Assert.False(Load($"-config-file={file}").Config.Acl.Enabled);
+        Assert.StartsWith($"file {file} has unknown extension", Load($"-config-file={file}").Config.StartError, StringComparison.Ordinal);
+        Assert.Null(Load($"-config-file={_folder}").Config.StartError);
     }
 
     [Fact]

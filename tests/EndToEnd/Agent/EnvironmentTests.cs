@@ -54,10 +54,10 @@ public sealed class EnvironmentTests
         using Agent agent = await Agent.StartAsync(new AgentOptions
         {
             Config = "{}",
-            Environment = new() { ["CONSUL_FAST_NODE_META_FILE"] = file, ["CONSUL_FAST_ENCRYPT_KEY"] = GossipKey },
+            Environment = new() { ["CONSUL_FAST_NODE_META_FILE"] = file, ["CONSUL_FAST_RETRY_JION"] = "127.0.0.1" },
         });
         CommandResult doctor = await agent.Run("doctor", "-only=settings");
-        Assert.Contains("ignores the environment variable CONSUL_FAST_ENCRYPT_KEY", doctor.Out, StringComparison.Ordinal);
+        Assert.Contains("ignores the environment variable CONSUL_FAST_RETRY_JION", doctor.Out, StringComparison.Ordinal);
 
         await File.WriteAllTextAsync(file, "rack:r2\n");
         await File.WriteAllTextAsync(agent.ConfigFile, """{"node_meta":{"rack":"r3"}}""");

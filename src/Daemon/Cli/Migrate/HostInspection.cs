@@ -47,16 +47,17 @@ internal sealed class HostInspection(ImportRehearsal? import = null)
     private bool KeepsDirectory => import?.Outcome == ImportOutcome.Starts;
 
     /// <summary>Loads the configuration as an agent would. Returns null if it cannot be loaded.</summary>
-    public AgentConfig? InspectConfig(ConfigInput input)
+    public AgentConfig? InspectConfig(ConfigInput input, ConfigEnvironment environment)
     {
         const string Topic = "configuration";
         AgentConfig? config = null;
         try
         {
-            LoadedConfig loaded = ConfigLoader.Load(input, ConfigEnvironment.ForHost());
+            LoadedConfig loaded = ConfigLoader.Load(input, environment);
             (config, _source) = (loaded.Config, loaded.Source);
             var preflight = ConfigPreflight.Run(config);
             foreach (string note in EffectNotes.Describe(loaded).Concat(preflight.Warnings)) Add(Note, Topic, note);
+            if (config.StartError is { } obstacle) throw new ConfigException(obstacle);
             if (preflight.Errors.Count > 0) throw new ConfigException(string.Join("; ", preflight.Errors));
             _ = AgentTls.Load(config, NullLogger.Instance);
             string role = config.Server.Enabled ? "server" : "client agent";

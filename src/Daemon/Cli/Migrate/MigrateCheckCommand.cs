@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Flags;
+using Consul.Fast.Daemon.Config.Image;
 using Consul.Fast.Daemon.Config.Sources;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.GoCompat;
@@ -76,15 +77,16 @@ internal sealed class MigrateCheckCommand : FlagCommand
         if (_copyTo is { IsSet: true, Value: "" }) return context.Fail("-copy-to must not be empty.");
         if (_snapshot is { IsSet: true, Value: "" }) return context.Fail("-snapshot must not be empty.");
         ConfigInput? input = FindConfig();
+        var environment = ConfigEnvironment.ForHost(context.GetVariables(ImageVariables.Prefix));
         // The defaults depend on the route, and the route on the data directory, which the configuration names.
-        AgentConfig? config = input is null ? null : new HostInspection().InspectConfig(input);
+        AgentConfig? config = input is null ? null : new HostInspection().InspectConfig(input, environment);
         string directory = _dataDirectory.Value.Length > 0 ? _dataDirectory.Value : config?.Node.DataDir ?? "";
         ConsulData? data = directory.Length > 0 ? ConsulData.Read(directory) : null;
         ImportRehearsal? import = data is not null && !_copyTo.IsSet && !_snapshot.IsSet && DataLayout.HasConsulData(directory)
             ? ImportRehearsal.Run(directory, config, context.Cancellation) : null;
         var inspection = new HostInspection(import);
         bool mayImport = import is { Outcome: not ImportOutcome.Skipped };
-        if (input is not null) config = inspection.InspectConfig(input with { MayImport = mayImport });
+        if (input is not null) config = inspection.InspectConfig(input with { MayImport = mayImport }, environment);
         if (data is not null)
         {
             inspection.InspectData(data, config);

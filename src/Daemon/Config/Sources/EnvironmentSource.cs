@@ -66,8 +66,15 @@ internal sealed class EnvironmentSource(IReadOnlyDictionary<string, string> vari
         string name = variable[Prefix.Length..];
         if (s_commonNames.Contains(name)) return true;
         if (name.Contains(VariableNames.Separator, StringComparison.Ordinal) || VariableNames.HasSecurityWord(name)) return false;
-        string stem = name.EndsWith(VariableNames.FileSuffix, StringComparison.Ordinal) ? name[..^VariableNames.FileSuffix.Length] : name;
-        return VariableNames.Resolve(name) is null && (Suggest(name) ?? Suggest(stem)) is null;
+        return VariableNames.Resolve(name) is null && SuggestWithSuffix(name) is null;
+    }
+
+    /// <summary>Returns the name that was probably meant, which may name a setting's file, or null. Neither name has the prefix.</summary>
+    public static string? SuggestWithSuffix(string name)
+    {
+        const string Suffix = VariableNames.FileSuffix;
+        return Suggest(name)
+            ?? (name.EndsWith(Suffix, StringComparison.Ordinal) && Suggest(name[..^Suffix.Length]) is { } stem ? stem + Suffix : null);
     }
 
     /// <summary>Returns the files and directories named by variables, in load order.</summary>
@@ -174,7 +181,7 @@ internal sealed class EnvironmentSource(IReadOnlyDictionary<string, string> vari
         return SettingAssignment.Parse(Describe(name), path, text, isFile);
     }
 
-    /// <summary>Unlike an unknown key, this is no error: the environment is shared, and must not keep the agent from starting.</summary>
+    /// <summary>Unlike an unknown key, this does not fail the load, because other programs share the environment.</summary>
     private void IgnoreUnknown(string name)
     {
         string? near = Suggest(name[Prefix.Length..]);

@@ -198,6 +198,21 @@ public sealed class MigrateCommandTests : IDisposable
             .Respond("GET /v1/operator/raft/configuration", JsonSerializer.Serialize(new { Servers = peers }));
     }
 
+    [Theory]
+    [InlineData("acl.conf has unknown extension", "-config-file=DIR/acl.conf", "CONSUL_FAST_OPTS")]
+    [InlineData("set acl.enabled", "-hcl=acl_master_token = \"a\"", "CONSUL_FAST_OPTS")]
+    [InlineData("CONSUL_ACL_ENABLED is not a setting", "-hcl=", "CONSUL_ACL_ENABLED")]
+    public async Task Check_finds_a_mistake_that_prevents_the_start(string problem, string flag, string variable)
+    {
+        Write("etc/consul.hcl", $"bind_addr = \"127.0.0.1\" data_dir = \"{_folder}/old\" {Server}");
+        Write("acl.conf", "acl { enabled = true }");
+        CliRun run = await CliRun.Create(
+            ["migrate", "check", $"-config-dir={_folder}/etc", flag.Replace("DIR", _folder, StringComparison.Ordinal)],
+            new() { [variable] = "true" });
+        Assert.Equal(2, run.Exit);
+        Assert.Matches($"problem +configuration .*{problem}", run.Out);
+    }
+
     private Task<CliRun> CheckAsync(string config, string? copyTo, string? snapshot = null)
     {
         Write("etc/consul.hcl", $"bind_addr = \"127.0.0.1\"\n{config}");
