@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Net.Security;
 using Consul.Fast.Daemon.Outbound;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Checks;
@@ -38,7 +39,7 @@ internal sealed class H2PingCheck(CheckEnvironment environment, CheckType type)
                 : connection?.Describe(ex) ?? ex.Message;
             Publish(
                 CheckStatus.Critical,
-                connection is null ? $"Failed to dial to {Type.H2Ping}: {reason}" : $"HTTP2 ping failed: {reason}");
+                connection is null ? $"Failed to dial to {Secrets.RedactUrl(Type.H2Ping)}: {reason}" : $"HTTP2 ping failed: {reason}");
         }
         finally
         {

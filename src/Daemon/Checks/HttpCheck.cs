@@ -1,5 +1,6 @@
 using System.Text;
 using Consul.Fast.Daemon.Outbound;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 
@@ -13,9 +14,13 @@ internal sealed class HttpCheck : PeriodicCheck
     /// <summary>The error that prevented building the request.</summary>
     private readonly string _error;
 
+    /// <summary>The target for the output, which everyone who may discover the service can read.</summary>
+    private readonly string _redactedTarget;
+
     public HttpCheck(CheckEnvironment environment, CheckType type)
         : base(environment, type, TimeSpan.FromSeconds(10))
     {
+        _redactedTarget = Secrets.RedactUrl(Target);
         string method = type.Method.Length > 0 ? type.Method : "GET";
         if (!ProbeRequest.IsToken(method)) _error = $"net/http: invalid method {GoText.Quote(method)}";
         else if (ProbeUrl.TryParse(Target, out ProbeUrl url, out _error)) _request = CreateRequest(method, url, type);
@@ -40,13 +45,21 @@ internal sealed class HttpCheck : PeriodicCheck
             string body = await ReadTailAsync(response, deadline).ConfigureAwait(false);
             string status = response.Code is >= 200 and < 300 ? CheckStatus.Passing
                 : response.Code == 429 ? CheckStatus.Warning : CheckStatus.Critical;
-            Publish(status, $"HTTP {_request.Method} {Target}: {response.Status} Output: {body}");
+            Publish(status, $"HTTP {_request.Method} {_redactedTarget}: {response.Status} Output: {RedactBody(body, _request.Url)}");
         }
         catch (ProbeException ex)
         {
             if (!Stopped) Environment.Logger.HttpRequestFailed(Type.CheckId, ex.Message);
             Publish(CheckStatus.Critical, ex.Message);
         }
+    }
+
+    /// <summary>Error pages and redirects often repeat the request's URL.</summary>
+    private string RedactBody(string body, ProbeUrl url)
+    {
+        if (_redactedTarget == Target) return body;
+        string query = "?" + url.Query;
+        return Secrets.Redact(body.Replace(query, Secrets.RedactUrl(query), StringComparison.Ordinal));
     }
 
     private static ProbeRequest CreateRequest(string method, ProbeUrl url, CheckType type)

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.Names;
 using Consul.Fast.Net.Transport;
 
@@ -101,10 +102,12 @@ internal static class Dialer
     {
         port = 0;
         error = "";
-        if (HostPort.Divide(target, out host, out string text) is { } problem) error = $"dial tcp: address {target}: {problem}";
+        // The target may be a URL by mistake.
+        if (HostPort.Divide(target, out host, out string text) is { } problem)
+            error = $"dial tcp: address {Secrets.RedactUrl(target)}: {problem}";
         else if (text.Length > 0 && !int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out port))
         {
-            if (!ServicePorts.TryFind(text, out port)) error = $"dial tcp: address tcp/{text}: unknown port";
+            if (!ServicePorts.TryFind(text, out port)) error = $"dial tcp: address tcp/{Secrets.RedactUrl(text)}: unknown port";
         }
         else if (port is < 0 or > ushort.MaxValue) error = $"dial tcp: address {text}: invalid port";
 

@@ -1,6 +1,8 @@
+using Consul.Fast.Daemon.Text;
+
 namespace Consul.Fast.Daemon.Outbound;
 
-/// <summary>Thrown when a request gets no response. The message contains the URL and the reason.</summary>
+/// <summary>Thrown when a request gets no response. The message contains the redacted URL and the reason.</summary>
 internal sealed class ProbeException(string message, Exception? inner = null) : IOException(message, inner);
 
 /// <summary>
@@ -56,5 +58,5 @@ internal sealed class ProbeClient(ProxySettings proxies)
     }
 
     private static ProbeException Failed(ProbeRequest first, string url, string reason, Exception? ex = null) =>
-        new($"{Verb(first.Method)} \"{url}\": {reason}", ex);
+        new($"{Verb(first.Method)} \"{Secrets.RedactUrl(url)}\": {reason}", ex);
 }

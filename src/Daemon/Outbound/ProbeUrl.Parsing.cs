@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Outbound;
@@ -9,6 +10,7 @@ namespace Consul.Fast.Daemon.Outbound;
 internal sealed partial record ProbeUrl
 {
     private const string Unreserved = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~";
+    private const string InvalidUserInfo = "net/url: invalid userinfo";
 
     /// <summary>A path that contains only these characters is sent unchanged.</summary>
     private static readonly SearchValues<char> PathCharacters = SearchValues.Create(Unreserved + "$&+,/:;=@!'()*[]%");
@@ -19,18 +21,20 @@ internal sealed partial record ProbeUrl
     private static readonly SearchValues<char> UserCharacters = SearchValues.Create(Unreserved + ":!$&'()*+,;=%@");
     private static readonly SearchValues<char> HostCharacters = SearchValues.Create(Unreserved + "!$&'()*+,;=:[]<>\"%");
 
-    /// <summary>Parses a URL or a relative reference. Returns false and an error message on failure.</summary>
+    /// <summary>Parses a URL or a relative reference. On failure, returns false and an error message without secrets.</summary>
     public static bool TryParse(string text, out ProbeUrl url, out string error)
     {
-        int fragment = text.IndexOf('#', StringComparison.Ordinal);
-        string whole = fragment < 0 ? text : text[..fragment];
-        url = new ProbeUrl();
-        string? problem = whole.AsSpan().ContainsAnyInRange('\0', '\x1f') || whole.Contains('\x7f', StringComparison.Ordinal)
-            ? "net/url: invalid control character in URL"
-            : Read(whole, ref url);
-        error = problem is null ? "" : $"parse {GoText.Quote(whole)}: {problem}";
-        return problem is null;
+        (url, error) = (new ProbeUrl(), "");
+        bool hasControls = WithoutFragment(text).Any(static each => each is < ' ' or '\x7f');
+        if (!hasControls && Read(WithoutFragment(text), ref url) is null) return true;
+        // A problem quotes a part of the URL, so it must come from the redacted text. If that text is valid, the password is not.
+        string shown = WithoutFragment(Secrets.RedactUrl(text, isMalformed: true));
+        string problem = hasControls ? "net/url: invalid control character in URL" : Read(shown, ref url) ?? InvalidUserInfo;
+        error = $"parse {GoText.Quote(shown)}: {problem}";
+        return false;
     }
+
+    private static string WithoutFragment(string text) => text.Split('#', 2)[0];
 
     private static string? Read(string rest, ref ProbeUrl url)
     {
@@ -90,7 +94,7 @@ internal sealed partial record ProbeUrl
         int at = authority.LastIndexOf('@');
         string? user = at < 0 ? null : authority[..at];
         string host = authority[(at + 1)..];
-        if (user is not null && user.AsSpan().ContainsAnyExcept(UserCharacters)) return "net/url: invalid userinfo";
+        if (user is not null && user.AsSpan().ContainsAnyExcept(UserCharacters)) return InvalidUserInfo;
         if (user is not null && FindEscapeError(user) is { } escape) return escape;
         int closing = host.LastIndexOf(']');
         if (host.StartsWith('[') && closing < 0) return "missing ']' in host";

@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Outbound;
@@ -9,7 +10,7 @@ internal static class Redirect
     public const int Max = 10;
 
     /// <summary>Sensitive headers, which are forwarded only to the same host or its subdomains.</summary>
-    private static readonly string[] Secrets = ["Authorization", "Www-Authenticate", "Cookie", "Cookie2"];
+    private static readonly string[] SecretHeaders = ["Authorization", "Www-Authenticate", "Cookie", "Cookie2"];
 
     public static bool IsRedirect(int code) => code is 301 or 302 or 303 or 307 or 308;
 
@@ -20,7 +21,7 @@ internal static class Redirect
     {
         if (last.Url.Resolve(location, out error) is not { } url)
         {
-            error = $"failed to parse Location header {GoText.Quote(location)}: {error}";
+            error = $"failed to parse Location header {GoText.Quote(Secrets.RedactUrl(location, isMalformed: true))}: {error}";
             return null;
         }
 
@@ -29,9 +30,10 @@ internal static class Redirect
         // Copy from the previous request, so that a dropped header does not reappear on a later redirect.
         var headers = last.Headers
             .Where(header => !header.Key.Equals("Referer", StringComparison.OrdinalIgnoreCase)
-                && (keepsSecrets || !Secrets.Contains(header.Key, StringComparer.OrdinalIgnoreCase)))
+                && (keepsSecrets || !SecretHeaders.Contains(header.Key, StringComparer.OrdinalIgnoreCase)))
             .ToList();
-        if (last.Url.Scheme != "https" || url.Scheme != "http") headers.Add(new("Referer", last.Url.ToString(withUser: false)));
+        string referer = last.Url.ToString(withUser: false);
+        if (last.Url.Scheme != "https" || url.Scheme != "http") headers.Add(new("Referer", keepsSecrets ? referer : referer.Split('?')[0]));
         bool isRelative = !ProbeUrl.TryParse(location, out ProbeUrl reference, out _) || reference.Scheme.Length == 0;
         return new ProbeRequest(keepsMethod ? last.Method : "GET", url)
         {

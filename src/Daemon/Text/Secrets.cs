@@ -37,6 +37,17 @@ internal static partial class Secrets
         return text.Contains(".query.", StringComparison.OrdinalIgnoreCase) ? QueryIdInName().Replace(text, Hidden) : text;
     }
 
+    /// <summary>
+    /// Hides the password and all query values of one URL, for readers who must not be able to repeat its request. The name of a parameter
+    /// does not show whether it is a credential. The URL needs no scheme.
+    /// </summary>
+    /// <param name="isMalformed">Whether the password may contain the characters that end a host, such as a slash.</param>
+    public static string RedactUrl(string url, bool isMalformed = false)
+    {
+        int end = isMalformed ? url.LastIndexOf('@') + 1 : ValidUserInfo().Match(url).Length;
+        return (end > 0 ? SchemeAndUser().Match(url[..end]).Value + "***@" : "") + QueryValue().Replace(url[end..], "$1" + Hidden);
+    }
+
     /// <summary>Hides the words that are long enough to be a token or a key. The names of settings have shorter parts.</summary>
     public static string RedactRandomWords(string text) => RandomWord().Replace(text, Hidden);
 
@@ -84,6 +95,16 @@ internal static partial class Secrets
     /// <summary>Captures the user name only if a password follows, because a user name alone is often a token.</summary>
     [GeneratedRegex(@"://((?>[^/?#\s:]*):)?[^/?#\s]*@")]
     private static partial Regex UserInfo();
+
+    [GeneratedRegex("^(?:[^/?#]*//)?[^/?#]*@")]
+    private static partial Regex ValidUserInfo();
+
+    /// <summary>Like <see cref="UserInfo"/>, includes the user name only if a password follows.</summary>
+    [GeneratedRegex("^(?:(?:[A-Za-z0-9+.-]+:)?//)?(?:[^:/?#@]*:)?")]
+    private static partial Regex SchemeAndUser();
+
+    [GeneratedRegex("([?&#][^=?&#]*=)[^&]+")]
+    private static partial Regex QueryValue();
 
     [GeneratedRegex("[A-Za-z0-9+/-]{16,}")]
     private static partial Regex RandomWord();

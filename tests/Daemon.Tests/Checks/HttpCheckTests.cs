@@ -32,6 +32,17 @@ public sealed class HttpCheckTests : IAsyncLifetime, IDisposable
             exchange.Empty(302);
             return default;
         });
+        routes.Add("/to", "GET", exchange =>
+        {
+            exchange.SetHeader("Location", exchange.Query.Get("to")!);
+            exchange.Empty(302);
+            return default;
+        });
+        routes.Add("/echo", "GET", exchange =>
+        {
+            exchange.Text(404, exchange.RawTarget);
+            return default;
+        });
         routes.Add("/slow", "GET", static async exchange =>
         {
             await Task.Delay(TimeSpan.FromSeconds(30), exchange.Aborted).ContinueWith(static _ => { }, TaskScheduler.Default);
@@ -166,6 +177,43 @@ public sealed class HttpCheckTests : IAsyncLifetime, IDisposable
     public async Task Url_without_scheme_is_critical() => Assert.Equal(
         "parse \"127.0.0.1:1/x\": first path segment in URL cannot contain colon",
         (await RunAsync(new CheckType { Http = "127.0.0.1:1/x" })).Output);
+
+    [Theory]
+    [InlineData("http://me:s3cret@HOST/status/200?code=s3cret&full", "HTTP GET http://me:***@HOST/status/200?code=<hidden>&full: 200 OK")]
+    [InlineData("https://s3cret@HOST/a@b?token=s3cret", "Get \"https://***@HOST/a@b?token=<hidden>\": tls: ")]
+    [InlineData("http://HOST/echo?code=s3cret", "Output: /echo?code=<hidden>")]
+    [InlineData("http://HOST/to?to=/loop?key=s3cret", "stopped after 10 redirects")]
+    [InlineData("http://HOST/to?to=ftp://me:s3cret@a.test/?code=s3cret", "Get \"ftp://me:***@a.test/?code=<hidden>\": unsupported")]
+    [InlineData("http://HOST/to?to=http://me:s3cret/@a:b?code=s3cret", "Location header \"http://me:***@a:b?code=<hidden>\"")]
+    [InlineData("http://me:s3cret/s3cret@HOST/?code=s3cret", "parse \"http://me:***@HOST/?code=<hidden>\": net/url: invalid userinfo")]
+    [InlineData("http://me:s3cret#s3cret@HOST/", "parse \"http://me:***@HOST/\": net/url: invalid userinfo")]
+    [InlineData("http://me:s3cret@HOST/%zz", "invalid URL escape \"%zz\"")]
+    [InlineData("me:s3cret@HOST/?code=s3cret", "Get \"me:***@HOST/?code=<hidden>\": unsupported protocol scheme")]
+    public async Task Output_hides_the_secrets_of_a_url(string url, string expected)
+    {
+        string output = (await RunAsync(new CheckType { Http = WithHost(url) })).Output;
+        Assert.Contains(WithHost(expected), output, StringComparison.Ordinal);
+        Assert.DoesNotContain("s3cret", output, StringComparison.Ordinal);
+
+        string WithHost(string text) => text.Replace("HOST", $"{_server.EndPoint}", StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("http://me:s3cret@a.test:80/")]
+    [InlineData("https://a.test/?code=s3cret")]
+    public async Task Url_in_the_place_of_an_address_is_redacted(string url)
+    {
+        var type = new CheckType { CheckId = "c", IntervalNs = 20 * GoDuration.Millisecond, Tcp = url, Udp = url, H2Ping = url };
+        Func<CheckEnvironment, IRunningCheck>[] kinds =
+            [each => new TcpCheck(each, type), each => new UdpCheck(each, type), each => new H2PingCheck(each, type)];
+        foreach (Func<CheckEnvironment, IRunningCheck> create in kinds)
+        {
+            using var harness = new CheckHarness();
+            string output = (await harness.RunOnceAsync(create(harness.Environment))).Output;
+            Assert.Contains("a.test", output, StringComparison.Ordinal);
+            Assert.DoesNotContain("s3cret", output, StringComparison.Ordinal);
+        }
+    }
 
     private Task<CheckResult> RunAsync(CheckType check) =>
         _harness.RunOnceAsync(new HttpCheck(_harness.Environment, check with { CheckId = "c", IntervalNs = 20 * GoDuration.Millisecond }));

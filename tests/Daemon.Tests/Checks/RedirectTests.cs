@@ -52,6 +52,8 @@ public sealed class RedirectTests
 
     [Theory]
     [InlineData("http://u:p@a.test/x", "/y", "http://a.test/x")]
+    [InlineData("http://a.test/x?code=s", "/y", "http://a.test/x?code=s")]
+    [InlineData("http://a.test/x?code=s", "http://b.test/y", "http://a.test/x")]
     [InlineData("https://a.test/x", "http://a.test/y", "")]
     public void Referer_omits_credentials_and_is_dropped_on_a_downgrade(string from, string location, string referer) =>
         Assert.Equal(referer, Follow(Request(from), 302, location).Header("Referer"));
