@@ -1,5 +1,6 @@
 using System.Text;
 using Consul.Fast.Daemon.Http;
+using Consul.Fast.Daemon.Tests.Http;
 
 namespace Consul.Fast.Daemon.Tests.Server;
 
@@ -7,6 +8,9 @@ namespace Consul.Fast.Daemon.Tests.Server;
 public sealed class IgnoredParameterTests : IAsyncLifetime
 {
     private const string Header = HttpExchange.WarningHeader;
+
+    /// <summary>The headers of a request that the fast path serves, and of one that Kestrel serves.</summary>
+    private static readonly string[][] s_servingPaths = [[], ["Upgrade: none"]];
 
     private TestServer _server = null!;
     private ulong _first;
@@ -25,6 +29,7 @@ public sealed class IgnoredParameterTests : IAsyncLifetime
     [Theory]
     [InlineData("PUT", "kv/app/a?TTL=5s", "\"TTL\" is ignored; did you mean \"ttl\"?")]
     [InlineData("PUT", "kv/app/a?expires=5s", "\"expires\" is ignored")]
+    [InlineData("GET", "kv/app/a?CAS=0", "\"CAS\" is ignored")]
     [InlineData("DELETE", "kv/app/a?ttl=5s", "\"ttl\" is ignored")]
     [InlineData("GET", "kv/app/a?at=$I", "\"at\" is ignored; read an earlier version from /v1/kv-history/")]
     [InlineData("GET", "kv/app/a?view=1", "\"view\" is ignored; it needs ?changes")]
@@ -63,6 +68,56 @@ public sealed class IgnoredParameterTests : IAsyncLifetime
         Reply reply = await SendAsync("PUT", $"kv-rollback/app/a?at=$I&{parameter}");
         Assert.Equal((400, "2"), (reply.Status, (await _server.GetAsync("/v1/kv/app/a?raw")).Body));
         Assert.Contains("did you mean", reply.Body, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("PUT", "kv/app/a?CAS=0")]
+    [InlineData("PUT", "kv/app/a?flags=1&%43as=0")]
+    [InlineData("PUT", "kv/app/a?Acquire=a")]
+    [InlineData("PUT", "kv/app/a?RELEASE=a")]
+    [InlineData("DELETE", "kv/app/a?Cas=1")]
+    [InlineData("DELETE", "kv/app/?recurse&CAS=1")]
+    [InlineData("PUT", "kv-refresh/app/a?CAS=1")]
+    [InlineData("DELETE", "kv-history/app/a?Dry-Run")]
+    [InlineData("PUT", "config?CAS=1", """{"Kind": "service-defaults", "Name": "web"}""")]
+    [InlineData("DELETE", "config/service-defaults/web?CAS=1")]
+    [InlineData("PUT", "operator/autopilot/configuration?CAS=1")]
+    public async Task Write_with_a_condition_in_another_case_changes_nothing(string method, string target, string body = "{}")
+    {
+        ulong index = _server.Raft.LastIndex;
+        foreach (string[] headers in s_servingPaths)
+        {
+            RawResponse response = await _server.Http.SendRawAsync(method, "/v1/" + target, body, headers);
+            Assert.Equal((400, index), (response.Status, _server.Raft.LastIndex));
+            Assert.Contains("did you mean", response.Body, StringComparison.Ordinal);
+        }
+    }
+
+    [Theory]
+    [InlineData("app?recurse=false", 200, "app/a")]
+    [InlineData("app?recurse=0", 200, "app/a")]
+    [InlineData("app?recurse=False&cas=1", 200, "app app/a")]
+    [InlineData("?recurse=false", 400, "app app/a")]
+    [InlineData("app?recurse", 200, "")]
+    [InlineData("app?recurse=", 200, "")]
+    [InlineData("app?recurse=true", 200, "")]
+    public async Task Delete_is_recursive_unless_the_flag_is_false(string target, int status, string remaining)
+    {
+        foreach (string[] headers in s_servingPaths)
+        {
+            await _server.PutAsync("/v1/kv/app", "1");
+            await _server.PutAsync("/v1/kv/app/a", "1");
+            Assert.Equal(status, (await _server.Http.SendRawAsync("DELETE", "/v1/kv/" + target, "", headers)).Status);
+            Assert.Equal(remaining, string.Join(' ', (await _server.GetAsync("/v1/kv/?keys")).Json.EnumerateArray()));
+        }
+    }
+
+    [Fact]
+    public async Task False_recurse_flag_limits_a_rollback_but_not_a_read()
+    {
+        await SendAsync("PUT", "kv-rollback/app/?at=$I&recurse=false");
+        Assert.Equal("2", (await _server.GetAsync("/v1/kv/app/a?raw")).Body);
+        Assert.Equal(1, (await _server.GetAsync("/v1/kv/app/?recurse=false")).Json.GetArrayLength());
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using System.Text;
+using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Net.Text;
 
 namespace Consul.Fast.Daemon.Http;
@@ -53,6 +54,20 @@ internal sealed class QueryParameters
 
     /// <summary>Returns whether the parameter is present, with or without a value.</summary>
     public bool Has(string name) => Find(name) >= 0;
+
+    /// <summary>Like <see cref="Has"/>, unless the value parses as false. For flags that make a write affect more data.</summary>
+    public bool IsOn(string name) => Get(name) is { } text && (!FlagParsers.TryParseBool(text, out bool value) || value);
+
+    /// <summary>Returns the name of a parameter that differs from this name only in case, or null. Allocates only that result.</summary>
+    public string? FindOtherCase(string name)
+    {
+        for (int i = 0; i < _count; i++)
+        {
+            if (GetName(i).Equals(name, StringComparison.OrdinalIgnoreCase) && !IsNamed(i, name)) return NameAt(i);
+        }
+
+        return null;
+    }
 
     /// <summary>Returns the first value: empty if the parameter has no value, null if it is absent.</summary>
     public string? Get(string name)
@@ -112,10 +127,12 @@ internal sealed class QueryParameters
         return -1;
     }
 
-    private bool IsNamed(int index, string name)
+    private bool IsNamed(int index, string name) => GetName(index).SequenceEqual(name);
+
+    private ReadOnlySpan<char> GetName(int index)
     {
         ref Pair pair = ref _pairs[index];
-        return pair.Name is { } decoded ? decoded == name : _text.AsSpan(pair.Start, pair.NameLength).SequenceEqual(name);
+        return pair.Name is { } decoded ? decoded : _text.AsSpan(pair.Start, pair.NameLength);
     }
 
     private string ValueAt(int index)

@@ -56,12 +56,30 @@ internal sealed class KnownParameters
         for (int i = 0; i < query.Count; i++)
         {
             if (query.IsAnyOf(i, _names) || FindSimilar(query.NameAt(i)) is not { } meant) continue;
-            exchange.BadRequest($"Invalid query parameter {Quote(query.NameAt(i))}: did you mean {Quote(meant)}?");
+            Reject(exchange, query.NameAt(i), meant);
             return true;
         }
 
         return false;
     }
+
+    /// <summary>
+    /// Responds 400 and returns true if a condition of a write is spelled in another case. Ignoring it would make the write unconditional.
+    /// </summary>
+    public static bool RejectsOtherCase(HttpExchange exchange, params ReadOnlySpan<string> conditions)
+    {
+        foreach (string condition in conditions)
+        {
+            if (exchange.Query.FindOtherCase(condition) is not { } name) continue;
+            Reject(exchange, name, condition);
+            return true;
+        }
+
+        return false;
+    }
+
+    private static void Reject(HttpExchange exchange, string name, string meant) =>
+        exchange.BadRequest($"Invalid query parameter {Quote(name)}: did you mean {Quote(meant)}?");
 
     private static string Quote(string name) => GoText.Quote(name.Length > QuotedLengthMax ? name[..QuotedLengthMax] + "..." : name);
 

@@ -183,7 +183,7 @@ internal sealed class AgentNodeEndpoint(LocalAgent agent, IAgentControl control,
     }
 
     private async ValueTask ForceLeaveAsync(HttpExchange exchange) =>
-        exchange.Finish(await control.ForceLeaveAsync(exchange.Argument, exchange.Query.Has("prune"), exchange.Query.Has("wan")));
+        exchange.Finish(await control.ForceLeaveAsync(exchange.Argument, exchange.Query.IsOn("prune"), exchange.Query.Has("wan")));
 
     private static async ValueTask HostAsync(HttpExchange exchange)
     {

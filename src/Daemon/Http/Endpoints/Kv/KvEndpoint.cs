@@ -172,6 +172,7 @@ internal sealed class KvEndpoint
         KvExpiry? expiry = null;
         if (query.Count > 0)
         {
+            if (KnownParameters.RejectsOtherCase(exchange, "cas", "acquire", "release")) return;
             if (query.Has("flags") && !TryParse(exchange, "flags", out flags)) return;
             if (query.Has("cas"))
             {
@@ -204,8 +205,8 @@ internal sealed class KvEndpoint
     private async ValueTask DeleteAsync(HttpExchange exchange, KeyRequest request)
     {
         QueryParameters query = exchange.Query;
-        if (RejectsConflict(exchange, "recurse", "cas")) return;
-        bool recurse = query.Has("recurse");
+        bool recurse = query.IsOn("recurse");
+        if (KnownParameters.RejectsOtherCase(exchange, "cas") || (recurse && RejectsConflict(exchange, "recurse", "cas"))) return;
         if (!recurse && !exchange.RequireArgument(MissingKey)) return;
         string op = recurse ? KvsOp.DeleteTree : KvsOp.Delete;
         ulong index = 0;

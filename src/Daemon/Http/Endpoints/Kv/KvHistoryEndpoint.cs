@@ -108,7 +108,8 @@ internal sealed class KvHistoryEndpoint(RpcServices services)
     {
         if (exchange.RejectsNamespace() || !exchange.RequireArgument(MissingKey)) return;
         // Ignoring one of these would purge less, or more, than the client meant to.
-        if (exchange.Query.Has("recurse") || exchange.Query.Has("at") || exchange.Query.Has("dry-run"))
+        if (KnownParameters.RejectsOtherCase(exchange, "recurse", "at", "dry-run")) return;
+        if (exchange.Query.IsOn("recurse") || exchange.Query.Has("at") || exchange.Query.Has("dry-run"))
             exchange.Text(StatusCodes.Status400BadRequest, "A purge covers all versions of one key: it takes no recurse, at or dry-run");
         else await ApplyAsync(exchange, KvHistoryMethods.Purge, CreateRequest(exchange, KvHistoryRequest.Purge));
     }
@@ -117,7 +118,7 @@ internal sealed class KvHistoryEndpoint(RpcServices services)
     {
         // Ignoring a misspelled dry-run or cas would overwrite keys that the client meant to protect.
         if (s_rollbackParameters.RejectsMisspelling(exchange)) return;
-        bool recurse = exchange.Query.Has("recurse");
+        bool recurse = exchange.Query.IsOn("recurse");
         if (exchange.RejectsNamespace() || (!recurse && !exchange.RequireArgument(MissingKey))) return;
         if (!KvParameters.TryParsePositive(exchange, "cas", out ulong cas)) return;
         if (!exchange.Query.Has("at"))

@@ -21,7 +21,7 @@ internal sealed class KvRefreshEndpoint(RpcServices services)
     private async ValueTask RefreshAsync(HttpExchange exchange)
     {
         if (exchange.RejectsNamespace() || !exchange.RequireArgument("Missing key name")) return;
-        if (!KvParameters.TryParsePositive(exchange, "cas", out ulong cas)) return;
+        if (KnownParameters.RejectsOtherCase(exchange, "cas") || !KvParameters.TryParsePositive(exchange, "cas", out ulong cas)) return;
         // A client that expects a longer TTL would lose its key.
         if (exchange.Query.Has("ttl"))
         {

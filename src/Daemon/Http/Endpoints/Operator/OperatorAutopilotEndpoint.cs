@@ -35,6 +35,7 @@ internal sealed class OperatorAutopilotEndpoint(RpcServices services)
 
     private async ValueTask SetAsync(HttpExchange exchange)
     {
+        if (KnownParameters.RejectsOtherCase(exchange, "cas")) return;
         var read = new DcSpecificRequest { Datacenter = exchange.Datacenter(), Token = exchange.Token() };
         RpcResult<AutopilotConfiguration> current = await services.CallAsync(OperatorMethods.AutopilotGetConfiguration, read);
         AutopilotConfiguration basis = current.Error is null ? current.Value : new();
