@@ -131,6 +131,9 @@ internal sealed class GossipPools : IAsyncDisposable
         local = local with { Tags = WithOptional(WithCluster(local.Tags, cluster), optional) };
         GossipNodeOptions lan = PoolOptions.Lan(_config, local, _border) with { Network = Network, KeyringChanged = _lanKeys?.Changed };
         var former = new FormerPool(lan with { Keyring = _lanKeys?.Keys }, _lanLogger);
+        // Only a client can change its cluster. The gate exists before any member can have failed.
+        if (!_config.Server.Enabled)
+            lan = lan with { ValidateReconnect = (node, address, stop) => Gate!.ValidateReconnectAsync(node, address, stop) };
         await StartAsync(_lan, lan with { Metrics = Metrics }, _lanLogger, _config.Server.Enabled ? "LAN Serf" : "lan serf", former);
         Gate = new JoinGate(_lan, former, _lastServers, DeferredLeave, _time, _lanLogger);
         LanEvents.MemberChanged += Gate.OnMemberEvent;

@@ -137,7 +137,11 @@ internal readonly record struct StreamRequest(
     Ping Ping,
     TimeSpan Deadline,
     long Command = 0,
-    bool IsPullOnly = false);
+    bool IsPullOnly = false)
+{
+    /// <summary>Whether the core tries to reach a failed member, which is the only join that no command requests.</summary>
+    public bool IsReconnect => IsJoin && Command == 0;
+}
 
 internal enum MemberChange : byte
 {

@@ -55,6 +55,9 @@ public sealed record GossipNodeOptions
     /// <summary>Decides which nodes may join the pool; null admits all. Called on the node's loop.</summary>
     public IPoolAdmission? Admission { get; init; }
 
+    /// <summary>Runs before each reconnect to a failed member, on the thread pool; null allows all.</summary>
+    public ReconnectValidator? ValidateReconnect { get; init; }
+
     /// <summary>File that persists the member list across restarts; null for none.</summary>
     public string? SnapshotPath { get; init; }
 
@@ -70,6 +73,9 @@ public sealed record GossipNodeOptions
     /// <summary>Maximum open streams per source address; 0 for no limit.</summary>
     public int StreamsPerSource { get; init; } = 128;
 }
+
+/// <summary>Returns why the local state must not be sent to the address of a failed member, or null if it may be.</summary>
+public delegate Task<string?> ReconnectValidator(string node, IPEndPoint address, CancellationToken cancellation);
 
 /// <summary>Decides which nodes may join the pool. Implementations must be pure and fast.</summary>
 public interface IPoolAdmission

@@ -77,7 +77,7 @@ internal sealed partial class NodeLoop : IGossipOutput
         byte[] bytes = isPing ? _streamWriter.Write(request.Ping).ToArray() : [];
         OutgoingStream stream = new(
             request.Token, request.Command, request.Kind, AddressConversion.ToShownEndPoint(request.Target), request.IsJoin, bytes,
-            request.Ping.SeqNo, timeout, request.IsPullOnly);
+            request.Ping.SeqNo, timeout, request.IsPullOnly, request.IsReconnect ? Text(request.Node) : null);
         ThreadPool.UnsafeQueueUserWorkItem(static pair => _ = pair.Loop.RunStreamAsync(pair.Stream), (Loop: this, Stream: stream), false);
     }
 

@@ -107,8 +107,13 @@ internal sealed partial class NodeLoop
             using var limit = new TimeoutSource(Timeout.InfiniteTimeSpan, _time, _stop.Token);
             // Only pings need a timeout here: the dialer applies the stream timeout itself, with its own error message.
             if (stream.Kind == StreamKind.Ping) limit.CancelAfter(stream.Timeout);
-            DialResult dial = await _dialer.DialPlainAsync(stream.Target, limit.Token);
-            error = dial.Connection is { } connection ? await ExchangeAsync(stream, connection, limit) : dial.Error;
+            error = stream.FailedNode is { } node && _options.ValidateReconnect is { } validate
+                ? await validate(node, stream.Target, limit.Token) : null;
+            if (error is null)
+            {
+                DialResult dial = await _dialer.DialPlainAsync(stream.Target, limit.Token);
+                error = dial.Connection is { } connection ? await ExchangeAsync(stream, connection, limit) : dial.Error;
+            }
         }
         catch (Exception exception)
         {
@@ -214,7 +219,8 @@ internal sealed partial class NodeLoop
         ? $"ackRespMsg ({(int)MessageType.AckResp})"
         : $"pushPullMsg ({(int)MessageType.PushPull})";
 
+    /// <param name="FailedNode">The member that a reconnect tries to reach; null for any other stream.</param>
     private sealed record OutgoingStream(
         long Token, long Command, StreamKind Kind, IPEndPoint Target, bool IsJoin, byte[] Request, uint SeqNo, TimeSpan Timeout,
-        bool IsPullOnly);
+        bool IsPullOnly, string? FailedNode = null);
 }

@@ -93,7 +93,7 @@ internal sealed class ClusterJoin(
             CountsAttempts = () => gate?.IsStarting ?? true,
         };
         var retryWan = new RetryJoin(new("WAN", join.RetryWan, join.RetryIntervalWan, join.RetryMaxWan), discovery, time, logger);
-        AddressJoin? list = gate?.ForList(confirms: true);
+        AddressJoin? list = gate?.ForList("retry_join", confirms: true);
         Task ofLan = join.RetryLan.Count == 0 && gate is not null
             ? SuperviseAsync(stop => JoinFormerMembersAsync(gate, stop))
             : RetryAsync(
@@ -115,7 +115,7 @@ internal sealed class ClusterJoin(
         if (config.Join.StartLan.Count > 0)
         {
             logger.JoiningAtStart();
-            AddressJoin? list = GetGate()?.ForList(confirms: config.Join.RetryLan.Count == 0);
+            AddressJoin? list = GetGate()?.ForList("start_join", confirms: config.Join.RetryLan.Count == 0);
             logger.JoinedAtStart(await OrThrow(JoinLanAsync(config.Join.StartLan, list, cancellation)).ConfigureAwait(false));
         }
 

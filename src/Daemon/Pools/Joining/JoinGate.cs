@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using Consul.Fast.Gossip.Node;
 using Consul.Fast.Net.Tasks;
@@ -21,6 +22,9 @@ internal sealed class JoinGate(
 
     /// <summary>The pool's events replace the persisted servers.</summary>
     private readonly IPEndPoint[] _formerServers = [.. lastServers.Addresses];
+
+    /// <summary>The addresses that each join list has resolved to most recently.</summary>
+    private readonly ConcurrentDictionary<string, IReadOnlyList<JoinAddress>> _listed = new(StringComparer.Ordinal);
     private volatile bool _hasFoundServer = restart.HasStayed;
 
     /// <summary>Whether the agent has yet to find a server other than itself. Never becomes true again.</summary>
@@ -85,9 +89,11 @@ internal sealed class JoinGate(
         (addresses, cancellation) => RunAsync(new Attempt(source), addresses, cancellation);
 
     /// <summary>Returns the join for the addresses of a join list.</summary>
+    /// <param name="key">The list's setting.</param>
     /// <param name="confirms">Whether a join of the agent's cluster confirms a changed list.</param>
-    public AddressJoin ForList(bool confirms) => async (addresses, cancellation) =>
+    public AddressJoin ForList(string key, bool confirms) => async (addresses, cancellation) =>
     {
+        _listed[key] = addresses;
         // A starting agent without former members is new or has left, so it has no cluster to stay in. With a confirmed list, a running
         // agent skips only another cluster ID, which the pool's admission does too.
         bool inspects = IsStarting ? _formerMembers.Count > 0 : HasUnconfirmedList;
@@ -97,6 +103,21 @@ internal sealed class JoinGate(
         else if (report.Joined == 0 && attempt.HasMetOtherCluster) restart.RecordOtherCluster();
         return report;
     };
+
+    /// <inheritdoc cref="ReconnectValidator"/>
+    /// <remarks>A server that was recreated without its data has another cluster ID, but keeps its name or its listed address.</remarks>
+    public async Task<string?> ValidateReconnectAsync(string node, IPEndPoint address, CancellationToken cancellation)
+    {
+        if (_listed.Values.Any(list => list.Any(listed => listed.Address.Equals(address)))) return null;
+        PoolListing pool = await former.PullAsync(address, cancellation);
+        if (pool.Error is { } error) return error;
+        bool hasNode = pool.Members.Any(member => member.Name == node && RememberedCluster.GetAddress(member).Equals(address));
+        if (hasNode || Cluster.Classify(pool.Members) == PoolKind.Own) return null;
+        string reason = $"the address belongs to another cluster: it leads to neither the failed member '{node}' nor a live server of "
+            + "this agent's cluster; to move this agent there, use the join command";
+        logger.AddressSkipped(address, reason);
+        return reason;
+    }
 
     private async Task<bool> TryRejoinAsync(JoinAddress[] members, Task<bool>? throughServers, CancellationToken cancellation)
     {
