@@ -35,6 +35,7 @@ internal static class StartupChecks
         // Load the certificates early: like Consul, the agent reports unusable certificates before other errors.
         _ = AgentTls.Load(config, NullLogger.Instance);
         if (!config.Server.Enabled) return;
+        if (ServerStorage.IsOnDisk(config)) DataDirectory.CheckVolume(config.Node.DataDir);
         ServerStorage.CheckOwner(config);
         LastSeenFile.Check(config, TimeProvider.System);
     }

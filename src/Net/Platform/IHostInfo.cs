@@ -32,6 +32,11 @@ public interface IHostInfo
     /// <summary>Counts the inodes of the file system that contains a path. Both values are 0 if they are unknown.</summary>
     (ulong Total, ulong Free) CountInodes(string path);
 
+    /// <summary>
+    /// Returns the directory of its file system that is mounted at a path, or null if that is unknown or the path is no mount point.
+    /// </summary>
+    string? FindMountedDirectory(string mountPoint);
+
     /// <summary>Returns the name of the network interface that has the default route, or null.</summary>
     string? FindDefaultInterface();
 

@@ -47,6 +47,10 @@ internal sealed partial class LinuxHostInfo : IHostInfo
         s_hostIdFiles.Select(static file => Guid.TryParse(TryRead(file), out Guid id) ? id.ToString("D") : null).OfType<string>()
             .FirstOrDefault();
 
+    /// <summary>The last mount at a path hides the earlier ones.</summary>
+    public string? FindMountedDirectory(string mountPoint) => TryRead("/proc/self/mountinfo")?.Split('\n')
+        .Select(static line => line.Split(' ')).LastOrDefault(fields => fields is [_, _, _, _, var path, ..] && path == mountPoint)?[3];
+
     public IReadOnlyDictionary<string, long> ReadMemory()
     {
         var values = new Dictionary<string, long>(StringComparer.Ordinal);

@@ -43,6 +43,8 @@ internal sealed class PortableHostInfo : IHostInfo
 
     public (ulong Total, ulong Free) CountInodes(string path) => default;
 
+    public string? FindMountedDirectory(string mountPoint) => null;
+
     /// <summary>.NET does not list routes, so this selects the first active interface that has an IPv4 gateway.</summary>
     public string? FindDefaultInterface() => NetworkInterface.GetAllNetworkInterfaces().FirstOrDefault(static network =>
         network.OperationalStatus == OperationalStatus.Up && network.GetIPProperties().GatewayAddresses.Any(static gateway =>
