@@ -114,7 +114,7 @@ internal sealed class JoinGate(
         bool hasNode = pool.Members.Any(member => member.Name == node && RememberedCluster.GetAddress(member).Equals(address));
         if (hasNode || Cluster.Classify(pool.Members) == PoolKind.Own) return null;
         string reason = $"the address belongs to another cluster: it leads to neither the failed member '{node}' nor a live server of "
-            + "this agent's cluster; to move this agent there, use the join command";
+            + "this agent's cluster";
         logger.AddressSkipped(address, reason);
         return reason;
     }
