@@ -60,6 +60,7 @@ internal sealed class ConfigEntryEndpoint(RpcServices services, ITokenResolver t
             return;
         }
 
+        if (KnownParameters.RejectsOtherCase(exchange, "cas")) return;
         string op = ConfigEntryRequest.Upsert;
         if (exchange.Query.Get("cas") is { Length: > 0 } cas)
         {
@@ -144,6 +145,7 @@ internal sealed class ConfigEntryEndpoint(RpcServices services, ITokenResolver t
         }
 
         if (exchange.RejectsNamespace() || RejectsName(exchange, kind, name)) return;
+        if (KnownParameters.RejectsOtherCase(exchange, "cas")) return;
         string op = ConfigEntryRequest.Delete;
         if (exchange.Query.Get("cas") is { Length: > 0 } cas)
         {
