@@ -31,6 +31,7 @@ public class RegressionSeeds
         { "5+0ao", 16, "a candidate dialed its own address, and counted its vote twice" },
         { "5+0a", 210, "a removed server replied for a voter, and a committed entry was lost" },
         { "5+0a", 801, "the same after the removed server had restarted" },
+        { "5+0w", 1163, "a wiped server with only the first entry passed for the founder of a new cluster" },
     };
 
     [Theory]
