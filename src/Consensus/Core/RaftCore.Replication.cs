@@ -132,6 +132,8 @@ internal sealed partial class RaftCore
         }
 
         peer.Pipelining = false;
+        // A peer that has lost its disk must not count toward the commit of entries that it acknowledged before.
+        peer.MatchIndex = Math.Min(peer.MatchIndex, response.LastLog);
         // Later requests in a broken pipeline are rejected too; only the first rejection carries new information.
         if (request.PrevIndex == 0)
         {

@@ -60,13 +60,17 @@ public sealed class ImportTests
 
     /// <summary>The followers have no Raft data yet, but have lost none.</summary>
     [Fact]
-    public Task Importer_is_elected_although_a_voter_gets_no_request() => RunAsync(async (cluster, servers) =>
+    public Task Importer_is_elected_although_a_voter_fails_before_the_election() => RunAsync(async (cluster, servers) =>
     {
-        cluster.Network.RejectRpcs(servers[0]);
         foreach (ClusterAgent server in servers) await server.StartAsync();
-        await cluster.PutAsync(servers[1], "later", "1");
-        Assert.Equal(3, servers[1].Server.Consensus.Configuration.Configuration.ListVoterIds().Count());
-        Assert.Equal(0ul, servers[0].Server.Consensus.Status.LastLogIndex);
+        await cluster.UntilAsync(() => Task.FromResult(servers.Any(HasState)), "the import");
+        (ClusterAgent importer, ClusterAgent failed) = (servers.Single(HasState), servers.First(static server => !HasState(server)));
+        await failed.KillAsync();
+        Assert.Equal(3, importer.Server.Consensus.Configuration.Configuration.ListVoterIds().Count());
+        Assert.False(await importer.Api.HasLeader());
+        await cluster.PutAsync(importer, "later", "1");
+
+        static bool HasState(ClusterAgent server) => server.Server.Consensus.Status.LastLogIndex > 0;
     });
 
     [Theory]

@@ -112,6 +112,19 @@ public sealed class UnprovenVoteTests
     }
 
     [Fact]
+    public void Leader_stops_counting_the_entries_that_a_peer_has_lost()
+    {
+        CoreFixture fixture = CoreFixture.Leader("b", "c", "d", "e");
+        fixture.Accept("b");
+        fixture.Elapse(TimeSpan.FromMilliseconds(200));
+        fixture.Respond("b", static request => new AppendResponse(request.Term, LastLog: 0, request.Heartbeat, NoRetryBackoff: true));
+        fixture.Accept("c");
+        Assert.Equal(0ul, fixture.Core.CommitIndex);
+        fixture.Accept("d");
+        Assert.Equal(2ul, fixture.Core.CommitIndex);
+    }
+
+    [Fact]
     public void Bootstrapped_server_is_proven()
     {
         CoreFixture fixture = new(Wiped);
