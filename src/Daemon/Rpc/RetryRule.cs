@@ -30,12 +30,12 @@ internal static class RetryRule
     /// <summary>Returns whether an error is due to the server or its connections, and not to the request.</summary>
     public static bool IsServerFailure(RpcOutcome outcome, string error) =>
         outcome != RpcOutcome.Rejected || IsServerSpecific(error) || IsLeaderChange(error) || IsUnforwarded(error)
-        || RpcErrors.IsNoPathToDatacenter(error) || RpcErrors.IsRetryElsewhere(error) || RpcErrors.IsUnknownMethod(error)
-        || RpcErrors.IsLeaderNotTracked(error);
+        || RpcErrors.HasCause(error, RpcErrors.NoPathToDatacenter) || RpcErrors.IsRetryElsewhere(error)
+        || RpcErrors.HasCausePrefix(error, RpcErrors.UnknownMethodPrefix) || RpcErrors.IsLeaderNotTracked(error);
 
     /// <summary>Returns whether a server could not reach the next hop, so that the RPC has run nowhere.</summary>
     public static bool IsUnforwarded(string error) =>
-        RpcErrors.NeverArrived(error) || error.EndsWith(RpcErrors.DatacenterUnreachable, StringComparison.Ordinal);
+        RpcErrors.NeverArrived(error) || RpcErrors.HasCause(error, RpcErrors.DatacenterUnreachable);
 
     /// <summary>Returns whether a connection was lost, on this hop or the next, after the RPC was sent.</summary>
     public static bool IsInterrupted(RpcOutcome outcome, string error) =>
@@ -56,11 +56,8 @@ internal static class RetryRule
 
     /// <summary>Returns whether Raft rejected a proposal before it entered the log, or could not confirm leadership for a read.</summary>
     public static bool IsLeaderRejection(string error) =>
-        error.EndsWith(RaftErrors.NotLeader, StringComparison.Ordinal)
-        || error.EndsWith(RaftErrors.TransferInProgress, StringComparison.Ordinal);
+        RpcErrors.HasCause(error, RaftErrors.NotLeader) || RpcErrors.HasCause(error, RaftErrors.TransferInProgress);
 
     private static bool IsLeaderChange(string error) =>
-        error.EndsWith(RaftErrors.LeadershipLost, StringComparison.Ordinal)
-        || IsLeaderRejection(error)
-        || error.EndsWith(RaftErrors.Shutdown, StringComparison.Ordinal);
+        RpcErrors.HasCause(error, RaftErrors.LeadershipLost) || IsLeaderRejection(error) || RpcErrors.HasCause(error, RaftErrors.Shutdown);
 }

@@ -1,12 +1,15 @@
+using System.Text.RegularExpressions;
 using Consul.Fast.Net.MsgPack;
+using Consul.Fast.Net.Yamux;
 
 namespace Consul.Fast.Net.Rpc;
 
 /// <summary>
 /// RPC error messages and their classification. Errors cross the wire only as strings, and peers match on substrings, so these messages are
-/// part of the protocol and must not change.
+/// part of the protocol and must not change. An error may quote a user's text, so a predicate that decides about a retry or a connection
+/// uses <see cref="HasCause"/>.
 /// </summary>
-public static class RpcErrors
+public static partial class RpcErrors
 {
     /// <summary>The error for a stream that ends during an RPC.</summary>
     public const string EndOfFile = "EOF";
@@ -59,6 +62,8 @@ public static class RpcErrors
     /// <summary>The error for a cancelled RPC.</summary>
     public const string Canceled = "context canceled";
 
+    public const string UnknownMethodPrefix = "rpc: can't find method ";
+
     /// <summary>Prefix of errors from failing to get a connection or stream.</summary>
     public const string GettingClientPrefix = "rpc error getting client: ";
 
@@ -75,34 +80,28 @@ public static class RpcErrors
     internal const string ReplyTooLarge = "codec.decoder: the reply is too large";
 
     /// <summary>
+    /// Returns whether an error is the given message, apart from the prefixes that RPCs and Raft proposals add. A failed dial quotes no
+    /// request, so any message that ends it counts too.
+    /// </summary>
+    public static bool HasCause(string error, string message) =>
+        error.EndsWith(message, StringComparison.Ordinal) && (GetCause(error).Length == message.Length || NeverArrived(error));
+
+    /// <summary>Like <see cref="HasCause"/>, for a message that is followed by details.</summary>
+    public static bool HasCausePrefix(string error, string prefix) => GetCause(error).StartsWith(prefix, StringComparison.Ordinal);
+
+    /// <summary>
     /// Returns true if the error means that a connection or stream was lost, on this hop or the next, rather than that the RPC was
     /// rejected.
     /// </summary>
-    public static bool IsEofLike(string error)
-    {
-        ArgumentNullException.ThrowIfNull(error);
-        return error == EndOfFile
-            || error.EndsWith(": " + EndOfFile, StringComparison.Ordinal)
-            || error.Contains("stream closed", StringComparison.Ordinal)
-            || error.Contains(SessionShutdown, StringComparison.Ordinal);
-    }
+    public static bool IsEofLike(string error) =>
+        HasCause(error, EndOfFile) || HasCause(error, YamuxStream.StreamClosed) || HasCause(error, SessionShutdown);
 
     /// <summary>Returns true if a failed RPC is safe to retry: it definitely changed nothing, or it is a read whose stream broke.</summary>
-    public static bool CanRetry(bool isRead, string error)
-    {
-        ArgumentNullException.ThrowIfNull(error);
-        return IsNoLeader(error)
-            || IsRetryLater(error)
-            || error.Contains(ResubmitForRechunking, StringComparison.Ordinal)
-            || (isRead && IsEofLike(error));
-    }
+    public static bool CanRetry(bool isRead, string error) =>
+        IsNoLeader(error) || IsRetryLater(error) || HasCause(error, ResubmitForRechunking) || (isRead && IsEofLike(error));
 
     /// <summary>Returns true if a server failed to forward the RPC. The RPC did not run anywhere, so it is safe to retry.</summary>
-    public static bool NeverArrived(string error)
-    {
-        ArgumentNullException.ThrowIfNull(error);
-        return error.Contains(GettingClientPrefix, StringComparison.Ordinal);
-    }
+    public static bool NeverArrived(string error) => HasCausePrefix(error, GettingClientPrefix);
 
     /// <summary>Returns true if a reply arrived but is malformed or too large, which a retry would not change.</summary>
     public static bool IsUnusableReply(string error) =>
@@ -111,46 +110,49 @@ public static class RpcErrors
     /// <summary>Returns true if the token is unknown or lacks a permission.</summary>
     public static bool IsAclDenied(string error) => IsPermissionDenied(error) || IsTokenNotFound(error);
 
-    public static bool IsPermissionDenied(string error) => error.Contains(PermissionDenied, StringComparison.Ordinal);
+    public static bool IsPermissionDenied(string error) => Mentions(error, PermissionDenied);
 
-    public static bool IsTokenNotFound(string error) => error.Contains(TokenNotFound, StringComparison.Ordinal);
+    public static bool IsTokenNotFound(string error) => Mentions(error, TokenNotFound);
 
-    public static bool IsNoLeader(string error) => error.Contains(NoLeader, StringComparison.Ordinal);
+    public static bool IsNoLeader(string error) => HasCause(error, NoLeader) || HasCausePrefix(error, NoLeader + ": ");
+
+    /// <summary>Like <see cref="IsNoLeader"/>, for an error that an HTTP client has wrapped.</summary>
+    public static bool MentionsNoLeader(string error) => Mentions(error, NoLeader);
 
     /// <summary>Whether the error is one that every agent gets until its cluster has formed.</summary>
-    public static bool IsNoCluster(string error) => IsNoLeader(error) || error.Contains(NoServers, StringComparison.Ordinal);
+    public static bool IsNoCluster(string error) => MentionsNoLeader(error) || Mentions(error, NoServers);
 
-    public static bool IsLeaderNotTracked(string error) => error.EndsWith(LeaderNotTracked, StringComparison.Ordinal);
+    public static bool IsLeaderNotTracked(string error) => HasCause(error, LeaderNotTracked);
 
-    public static bool IsNoPathToDatacenter(string error) => error.Contains(NoPathToDatacenter, StringComparison.Ordinal);
+    public static bool IsNoPathToDatacenter(string error) => Mentions(error, NoPathToDatacenter);
 
-    public static bool IsClientOverload(string error) => error.EndsWith(ClientOverload, StringComparison.Ordinal);
+    public static bool IsClientOverload(string error) => HasCause(error, ClientOverload);
 
-    public static bool IsRateLimited(string error) => error.Contains(RateLimited, StringComparison.Ordinal);
+    public static bool IsRateLimited(string error) => Mentions(error, RateLimited);
 
     /// <summary>Returns true if the request's content needs a state level that some server does not support.</summary>
     public static bool IsStateLevel(string error) => IsStateLevel(error, feature: "");
 
     /// <summary>Returns whether a write was rejected because the cluster lacks the state level of the named feature.</summary>
-    public static bool IsStateLevel(string error, string feature) => error.Contains(feature + NeedNewerServers, StringComparison.Ordinal)
-        || error.Contains(feature + NeedStateLevel, StringComparison.Ordinal);
+    public static bool IsStateLevel(string error, string feature) =>
+        Mentions(error, feature + NeedNewerServers) || Mentions(error, feature + NeedStateLevel);
 
-    public static bool IsKeyReused(string error) => error.EndsWith(KeyReused, StringComparison.Ordinal);
+    public static bool IsKeyReused(string error) => HasCause(error, KeyReused);
 
-    public static bool IsRetryElsewhere(string error) => error.EndsWith(RetryElsewhere, StringComparison.Ordinal);
+    public static bool IsRetryElsewhere(string error) => HasCause(error, RetryElsewhere);
 
-    public static bool IsRetryLater(string error) => error.EndsWith(RetryLater, StringComparison.Ordinal);
+    public static bool IsRetryLater(string error) => HasCause(error, RetryLater);
 
     public static bool IsPoolShutdown(string error) => error.EndsWith(PoolShutdown, StringComparison.Ordinal);
 
     /// <summary>Returns true if the server does not implement the RPC, as with Consul and our extensions.</summary>
-    public static bool IsUnknownMethod(string error) => error.Contains(UnknownMethod(""), StringComparison.Ordinal);
+    public static bool IsUnknownMethod(string error) => Mentions(error, UnknownMethodPrefix);
 
     internal static string IllFormed(string name) => $"rpc: service/method request ill-formed: {name}";
 
     internal static string UnknownService(string name) => $"rpc: can't find service {name}";
 
-    internal static string UnknownMethod(string name) => $"rpc: can't find method {name}";
+    internal static string UnknownMethod(string name) => UnknownMethodPrefix + name;
 
     internal static string UnsupportedVersion(int version) =>
         $"cannot make client connection, unsupported protocol version {version}";
@@ -182,4 +184,21 @@ public static class RpcErrors
             ? "codec.decoder: the request cannot be decoded"
             : $"codec.decoder: Only encoded map or array can be decoded into a struct. (valueType: {kind:x})";
     }
+
+    private static ReadOnlySpan<char> GetCause(string error) => error.AsSpan(CausePrefixes().Match(error).Length);
+
+    /// <summary>
+    /// Returns whether an error contains a message outside of double quotes. This is for messages with arbitrary prefixes, where a missed
+    /// match is the greater harm: a missed ACL denial would leave a cached result in use.
+    /// </summary>
+    private static bool Mentions(string error, string message) => error.Contains(message, StringComparison.Ordinal)
+        && QuotedText().Replace(error, "\"\"").Contains(message, StringComparison.Ordinal);
+
+    /// <summary>What Consul and Consul.Fast put before the errors of connections and of Raft.</summary>
+    [GeneratedRegex("^((rpc(insecure)? error making call|(raft )?apply failed|Failed to apply [a-z -]+ request"
+        + "|error computing next serial number): )*", RegexOptions.ExplicitCapture)]
+    private static partial Regex CausePrefixes();
+
+    [GeneratedRegex(@"(?<!\\)""(?>[^""\\]+|\\.)*""")]
+    private static partial Regex QuotedText();
 }

@@ -171,7 +171,10 @@ public sealed class CatalogRejectionTests : IDisposable
     [InlineData("rpc error making call: i/o deadline reached", true)]
     [InlineData("rpc error making call: rpc: server busy, 4096 requests in flight", true)]
     [InlineData("rate limit exceeded for operation that can only be performed by the leader, try again later", true)]
+    [InlineData("rpc error making call: read tcp 10.0.0.1:8300: i/o timeout", true)]
     [InlineData("Invalid service address", false)]
+    [InlineData("Permission denied: Missing service:write on timeout", false)]
+    [InlineData("Node name n1 is reserved by node edge-timeout", false)]
     [InlineData("Invalid Service Meta for node n1 and serviceID timeout: Couldn't load metadata pair ('EOF', ''): Key is wrong", false)]
     [InlineData("failed inserting check: Missing service registration on node \"stream closed\"", false)]
     public void Only_errors_that_affect_all_requests_are_outages(string error, bool expected) =>

@@ -27,4 +27,13 @@ public sealed class RpcErrorsTests
         Assert.Equal(read, RpcErrors.CanRetry(isRead: true, error));
         Assert.Equal(write, RpcErrors.CanRetry(isRead: false, error));
     }
+
+    [Theory]
+    [InlineData("rpc error making call: Permission denied: lacks 'key:read' on \"a\"", true)]
+    [InlineData("failed to read \"a\\\"b\": Permission denied on \"c\"", true)]
+    [InlineData("failed to read a\"b: Permission denied", true)]
+    [InlineData("Requested token does not exist: ACL not found", true)]
+    [InlineData("invalid name \"Permission denied\"", false)]
+    [InlineData("invalid name \"a\\\" ACL not found\"", false)]
+    public void Denials_count_outside_of_quotes(string error, bool denied) => Assert.Equal(denied, RpcErrors.IsAclDenied(error));
 }

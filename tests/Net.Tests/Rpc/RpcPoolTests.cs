@@ -128,7 +128,7 @@ public sealed class RpcPoolTests : AsyncDisposableTest
 
     [Theory]
     [InlineData("rpc error making call: EOF")]
-    [InlineData("write failed: stream closed")]
+    [InlineData("rpc error making call: stream closed")]
     public async Task An_EOF_like_server_error_drops_the_pooled_connection(string error)
     {
         RpcResponse<byte[]> response =
@@ -140,11 +140,19 @@ public sealed class RpcPoolTests : AsyncDisposableTest
     }
 
     [Fact]
+    public async Task A_syntax_error_at_the_end_of_a_text_keeps_the_pooled_connection()
+    {
+        await _pool.CallAsync(s_address, TestMethods.FailCall, "object expected closing RBRACE got: EOF"u8.ToArray()).InTimeAsync();
+        await PingAsync();
+        Assert.Equal(1, _connector.Dials);
+    }
+
+    [Fact]
     public async Task A_dropped_connection_closes_when_its_last_call_ends()
     {
         await PingAsync();
         Task<RpcResponse<byte[]>> waiting = _pool.CallAsync(s_address, _gated, [1]).AsTask();
-        await _pool.CallAsync(s_address, TestMethods.FailCall, "x: EOF"u8.ToArray()).InTimeAsync();
+        await _pool.CallAsync(s_address, TestMethods.FailCall, "EOF"u8.ToArray()).InTimeAsync();
         Assert.Equal(0, _pool.Connections);
         Assert.False(First.Completion.IsCompleted);
         _gate.SetResult();

@@ -10,7 +10,8 @@ namespace Consul.Fast.Daemon.Agent.Sync;
 internal static class CatalogRejection
 {
     /// <summary>
-    /// Suffixes of errors that are not specific to the item. User-supplied names and values never appear at the end of an error.
+    /// The last words of errors that are not specific to the item. Any prefix is accepted, because a missed outage would delay the item
+    /// until the next full sync.
     /// </summary>
     private static readonly string[] Outages =
     [
@@ -25,10 +26,10 @@ internal static class CatalogRejection
 
     /// <summary>Returns true if the error would affect every item, in which case the sync pass ends and is retried as a whole.</summary>
     public static bool IsOutage(string error) =>
-        IsOverload(error)
-        || error.StartsWith(RpcErrors.GettingClientPrefix, StringComparison.Ordinal)
-        || error.StartsWith(RpcErrors.MakingCallPrefix + RpcErrors.GettingClientPrefix, StringComparison.Ordinal)
-        || Outages.Any(outage => error.EndsWith(outage, StringComparison.Ordinal));
+        IsOverload(error) || RpcErrors.NeverArrived(error)
+        // A denial may end with the name of a service.
+        || (!RpcErrors.IsAclDenied(error)
+            && Outages.Any(outage => error == outage || error.EndsWith(' ' + outage, StringComparison.Ordinal)));
 
     /// <summary>Returns true for the outages that quick retries would prolong.</summary>
     public static bool IsOverload(string error) =>

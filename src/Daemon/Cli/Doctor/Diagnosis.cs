@@ -70,7 +70,7 @@ internal sealed class Diagnosis(IReadOnlySet<string> selected)
     /// <param name="permissions">The required ACL permissions. Mentioned only if the token exists and lacks them.</param>
     public void MarkUnknown(string[] areas, string error, string permissions) => MarkUnknown(
         areas,
-        _hasNoTokensYet && (RpcErrors.IsTokenNotFound(error) || RpcErrors.IsNoLeader(error))
+        _hasNoTokensYet && (RpcErrors.IsTokenNotFound(error) || RpcErrors.MentionsNoLeader(error))
             ? "no ACL token exists before the first leader; for more details, pass the agent's agent_recovery token with -token"
         : RpcErrors.IsPermissionDenied(error) || InternalMethods.IsKeyringReadDenied(error) ? $"{error} (requires {permissions})"
         : error);

@@ -51,7 +51,7 @@ internal sealed class DoctorChecks(DoctorClient client, Diagnosis diagnosis, Rem
         {
             MarkUnreachable("not checked until Consul's data is imported");
         }
-        else if (!client.IsLocalDatacenter && leader.Status == 500 && !RpcErrors.IsNoLeader(leader.Error!))
+        else if (!client.IsLocalDatacenter && leader.Status == 500 && !RpcErrors.MentionsNoLeader(leader.Error!))
         {
             await _federation.ReportUnreachableAsync(client.Datacenter, leader, isPrimary: false);
             MarkUnreachable($"the agent cannot reach a server of {client.Datacenter}");

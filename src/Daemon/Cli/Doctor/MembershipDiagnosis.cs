@@ -21,7 +21,7 @@ internal sealed class MembershipDiagnosis(Diagnosis diagnosis, Remedies remedies
                 return false;
             }
 
-            if (leader.Status == 500 && isLocalDatacenter && agent is not { IsServer: true } && !RpcErrors.IsNoLeader(error))
+            if (leader.Status == 500 && isLocalDatacenter && agent is not { IsServer: true } && !RpcErrors.MentionsNoLeader(error))
             {
                 string advice = TlsErrors.ExplainBetweenAgents(error) ?? "Check that the servers are running, that their RPC port "
                     + "(8300 by default) is reachable, and that the agent's TLS settings match the servers' settings";

@@ -30,7 +30,7 @@ internal sealed class MeshDiagnosis(DoctorClient client, Diagnosis diagnosis, Re
             else if (reply.Status != (int)HttpStatusCode.NotFound && !ConfigEntryLevels.IsNewerKind(kind))
             {
                 // Otherwise, the error only means that the agent or its servers are too old for this kind.
-                string reason = RpcErrors.IsNoLeader(error) ? error : $"cannot list the {kind} config entries: {error}";
+                string reason = RpcErrors.MentionsNoLeader(error) ? error : $"cannot list the {kind} config entries: {error}";
                 diagnosis.MarkUnknown([Areas.Settings], reason);
                 return;
             }
