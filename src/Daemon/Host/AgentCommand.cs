@@ -109,7 +109,7 @@ internal sealed class AgentCommand : ICommand
         StartupWarnings.LogForHost(loaded.Config, logger);
         OutOfMemoryExit.Install(context.RawError, ExitCode.Error);
         BufferPool.Shared.RetainedBytesMax = MemoryBudget.Process.FreeBufferBytes;
-        AgentConfig config = Prepare(loaded.Config);
+        AgentConfig config = Prepare(loaded.Config, logger);
         string hostName = environment.HostName();
         await using var sinks = new MetricSinks(config.Telemetry, hostName, logger);
         using var error = new QueuedTextWriter(context.Error, logger);
@@ -196,10 +196,10 @@ internal sealed class AgentCommand : ICommand
     }
 
     /// <summary>Checks the configuration against the host, prepares the data directory and fills in the node ID.</summary>
-    public static AgentConfig Prepare(AgentConfig config)
+    public static AgentConfig Prepare(AgentConfig config, ILogger? logger = null)
     {
         StartupChecks.Check(config);
-        if (!config.Node.DevMode) DataDirectory.Prepare(config.Node.DataDir);
+        if (!config.Node.DevMode && DataDirectory.Prepare(config.Node.DataDir) is { } warning) logger?.ConfigWarning(warning);
         return config with { Node = config.Node with { Id = NodeIdFile.Resolve(config.Node) } };
     }
 

@@ -26,8 +26,9 @@ internal static class DataDirectory
     }
 
     /// <summary>Creates the directory if it is missing, verifies that it is writable, and cleans up after a crash.</summary>
+    /// <returns>A warning, or null.</returns>
     /// <exception cref="ConfigException">The directory is unusable; the message includes its path.</exception>
-    public static void Prepare(string path)
+    public static string? Prepare(string path)
     {
         if (File.Exists(path)) throw new ConfigException($"data_dir \"{path}\" is not a directory");
         try
@@ -35,16 +36,35 @@ internal static class DataDirectory
             bool isNew = !Directory.Exists(path);
             PlatformFiles.CreateDirectory(path, Mode);
             if (isNew) DiskSync.SyncParentDirectory(path);
-            // HashiCorp's image runs as the owner of the directory, and must be able to use the volume again.
-            if (Environment.GetEnvironmentVariable(EnvironmentSource.Image) is { Length: > 0 }) DataOwner.Select(path);
+            SelectOwner(path);
             string probe = Path.Combine(path, $".write-{Environment.ProcessId}.tmp");
-            File.WriteAllBytes(probe, []);
+            PlatformFiles.CreatePrivateFile(probe);
+            bool isExposed = PlatformFiles.IsOpenToOthers(probe);
             File.Delete(probe);
             AtomicFile.DeleteLeftovers(path, depth: 1);
+            return isExposed
+                ? $"data_dir \"{path}\" is on a volume that ignores file modes, so other users may be able to read its tokens and keys. "
+                    + "Restrict access with the volume's mount options"
+                : null;
         }
         catch (Exception e) when (GoErrors.IsFileError(e))
         {
             throw new ConfigException($"data_dir \"{path}\" cannot be written: {GoErrors.Reason(e, "")}", e);
         }
+    }
+
+    /// <summary>Keeps the directory usable for its owner after a run as root, such as a recovery or an import.</summary>
+    private static void SelectOwner(string path)
+    {
+        // HashiCorp's image runs as the owner of the directory, and must be able to use the volume again.
+        if (Environment.GetEnvironmentVariable(EnvironmentSource.Image) is { Length: > 0 })
+        {
+            DataOwner.Select(path);
+            return;
+        }
+
+        DataOwner.SelectIfUsedByOwner(
+            path, Path.Combine(path, NodeIdFile.Name), Path.Combine(path, "serf", "local.snapshot"), DataLayout.StandardDirectory(path),
+            DataLayout.ImportedDirectory(path));
     }
 }

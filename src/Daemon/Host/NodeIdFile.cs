@@ -11,7 +11,7 @@ namespace Consul.Fast.Daemon.Host;
 /// <summary>Resolves the node ID: from the configuration, from the data directory, or by generating a new one.</summary>
 internal static class NodeIdFile
 {
-    private const string Name = "node-id";
+    public const string Name = "node-id";
     private const string InvalidSetting = "specified NodeID is invalid";
 
     /// <summary>

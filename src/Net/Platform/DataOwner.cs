@@ -13,11 +13,29 @@ public static class DataOwner
 
     internal static bool IsEnabled => s_directory is not null;
 
+    private static bool IsSupported => !CurrentPlatform.IsPortable && Environment.IsPrivilegedProcess;
+
     /// <summary>Selects the data directory. Has no effect without root or on the portable platform.</summary>
     /// <param name="directory">Null to change no owners.</param>
     public static void Select(string? directory) =>
-        s_directory = directory is null || CurrentPlatform.IsPortable || !Environment.IsPrivilegedProcess
-            ? null : Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory)) + '/';
+        s_directory = directory is null || !IsSupported ? null : Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory)) + '/';
+
+    /// <summary>
+    /// Selects the data directory if its owner has run an agent there. A user who merely owns the directory must not get root's secrets.
+    /// </summary>
+    /// <param name="state">Paths that agents create. Those that exist must all belong to the owner, and include a file.</param>
+    public static void SelectIfUsedByOwner(string directory, params IEnumerable<string> state)
+    {
+        string[] existing = [.. state.Where(Path.Exists)];
+        try
+        {
+            if (IsSupported && existing.Any(File.Exists) && LinuxFileOwner.HaveOwnerOf(directory, existing)) Select(directory);
+        }
+        catch (IOException ex)
+        {
+            Warn($"new files in {directory} belong to root, because the owners of its files are unknown: {ex.Message}");
+        }
+    }
 
     /// <summary>Sets the recipient of the first failure. The file remains usable, so a failure is no error.</summary>
     public static void WarnOnce(Action<string> warn) => Volatile.Write(ref s_warn, warn);

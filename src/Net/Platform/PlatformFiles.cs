@@ -1,5 +1,3 @@
-using Microsoft.Win32.SafeHandles;
-
 namespace Consul.Fast.Net.Platform;
 
 /// <summary>
@@ -42,10 +40,17 @@ public static class PlatformFiles
         file.Write(text);
     }
 
-    public static void MakePrivate(SafeFileHandle file)
+    /// <summary>Creates a file if it is missing. Needs no <c>chmod</c>, which volumes with fixed modes reject.</summary>
+    public static void CreatePrivateFile(string path)
     {
-        if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(file, PrivateFile);
+        if (File.Exists(path)) return;
+        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
+        new FileStream(path, options.WithMode(PrivateFile)).Dispose();
     }
+
+    /// <summary>Returns whether a file's mode lets its group or other users read it.</summary>
+    public static bool IsOpenToOthers(string path) =>
+        !OperatingSystem.IsWindows() && (File.GetUnixFileMode(path) & (UnixFileMode.GroupRead | UnixFileMode.OtherRead)) != 0;
 
     /// <summary>Applies a mode that the operator has configured.</summary>
     /// <exception cref="IOException">The operating system has no file modes.</exception>

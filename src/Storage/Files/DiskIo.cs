@@ -52,11 +52,11 @@ internal sealed class DiskIo : IDiskIo
 
     private static SafeFileHandle OpenReserved(string path, long size)
     {
-        var handle = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, Sharing);
+        PlatformFiles.CreatePrivateFile(path);
+        var handle = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, Sharing);
         try
         {
             DataOwner.Apply(path);
-            PlatformFiles.MakePrivate(handle);
             CurrentPlatform.Files.Reserve(handle, path, size);
             DiskSync.SyncFile(handle, path);
             return handle;

@@ -73,6 +73,28 @@ public sealed partial class DataOwnerTests : IDisposable
     }
 
     [RootFact]
+    public void Only_an_owner_who_has_run_an_agent_gets_new_files()
+    {
+        Assert.Equal(User, GetOwnerAfter("touch id && mkdir raft && chown 100 id raft"));
+        Assert.Equal(User, GetOwnerAfter("touch id && chown 100 id"));
+        Assert.Equal(Root, GetOwnerAfter("true"));
+        Assert.Equal(Root, GetOwnerAfter("mkdir raft && chown 100 raft"));
+        Assert.Equal(Root, GetOwnerAfter("touch id"));
+        Assert.Equal(Root, GetOwnerAfter("touch id && chown 101 id"));
+        Assert.Equal(Root, GetOwnerAfter("touch id && mkdir raft && chown 100 id"));
+        Assert.Empty(_warnings);
+
+        string GetOwnerAfter(string script)
+        {
+            Run($"cd data && rm -rf id raft file && {script}");
+            DataOwner.Select(null);
+            DataOwner.SelectIfUsedByOwner($"{_root}/data", $"{_root}/data/id", $"{_root}/data/raft");
+            Write("data/file");
+            return GetOwners("data/file");
+        }
+    }
+
+    [RootFact]
     public void Root_retains_its_files_without_all_capabilities()
     {
         Run("chmod 777 data");

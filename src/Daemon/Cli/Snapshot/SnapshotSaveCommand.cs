@@ -153,9 +153,8 @@ internal sealed class SnapshotSaveCommand : ClientCommand
 
     private static async Task WriteAsync(string path, Func<Stream, Task> write)
     {
-        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write }.WithMode(PlatformFiles.PrivateFile);
+        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write }.WithMode(PlatformFiles.PrivateFile);
         await using var output = new FileStream(path, options);
-        PlatformFiles.MakePrivate(output.SafeFileHandle);
         await write(output);
         DiskSync.SyncFile(output);
     }

@@ -27,6 +27,20 @@ internal static partial class LinuxFileOwner
         if (owner.User != Root) Inherit(directory, names, owner);
     }
 
+    /// <summary>Returns whether a directory and all the paths belong to one user other than root.</summary>
+    /// <exception cref="IOException">An owner cannot be read.</exception>
+    public static bool HaveOwnerOf(string directory, IEnumerable<string> paths)
+    {
+        uint owner = GetUser(directory);
+        return owner != Root && paths.All(path => GetUser(path) == owner);
+
+        static uint GetUser(string path)
+        {
+            using SafeFileHandle file = Wrap(Open(path, PathOnly, 0));
+            return GetStatus(file).User;
+        }
+    }
+
     /// <summary>Makes root the owner of a file for one operation that only the owner may perform.</summary>
     /// <exception cref="IOException">The owner cannot be changed or restored.</exception>
     public static T RunAsOwner<T>(SafeFileHandle file, Func<SafeFileHandle, T> operation)
