@@ -99,6 +99,27 @@ public sealed class CentralConfigTests : IAsyncLifetime
         Assert.Empty(UpstreamFormats.ReadAll(response));
     }
 
+    [Theory]
+    [InlineData("api", "", "", "* local, api local")]
+    [InlineData("api", "", "remote", "* remote, api remote")]
+    [InlineData("", "transparent", "", "* local")]
+    [InlineData("", "", "", "")]
+    public async Task Agent_that_sends_IDs_gets_the_gateway_mode_for_sidecars(
+        string upstream, string mode, string own, string expected)
+    {
+        await WriteAsync("/v1/config", """{"Kind":"proxy-defaults","Name":"global","Mode":"transparent","MeshGateway":{"Mode":"local"}}""");
+        await WriteAsync("/v1/config", """{"Kind":"service-defaults","Name":"web"}""");
+        ServiceConfigResponse response = await ResolveAsync(new ServiceConfigRequest
+        {
+            Mode = mode,
+            MeshGateway = new MeshGatewayConfig(own),
+            UpstreamIds = upstream == "" ? null : [new ServiceReference(upstream)],
+        });
+
+        Assert.Equal(expected, string.Join(", ", (response.UpstreamIdConfigs ?? []).Select(static one =>
+            $"{one.Upstream.Id} {((FreeMap)Assert.Single(one.Config!.Pairs).Value!).Pairs[0].Value}")));
+    }
+
     [Fact]
     public async Task Older_agent_gets_no_settings_of_a_peer()
     {

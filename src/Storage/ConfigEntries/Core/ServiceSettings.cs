@@ -14,9 +14,15 @@ public sealed record ServiceSettingsQuery(string Service, string Mode, string Me
 
     /// <summary>
     /// Whether every upstream, and <c>*</c>, inherits the mesh gateway mode of the proxy or of the config entries. Consul's agents take the
-    /// mode of a peer's upstream from nowhere else.
+    /// mode of an upstream from nowhere else, from 1.14 on.
     /// </summary>
     public bool InheritsMeshGateway { get; init; }
+
+    /// <summary>
+    /// Whether the proxy may be a gateway. The mesh gateway mode alone then adds no <c>*</c>: if proxy-defaults selects the transparent
+    /// mode, an agent would register that as an upstream, which gateways must not have.
+    /// </summary>
+    public bool MayBeGateway { get; init; }
 }
 
 /// <summary>The settings of a service's proxy, resolved from config entries.</summary>

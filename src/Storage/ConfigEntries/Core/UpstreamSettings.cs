@@ -23,7 +23,7 @@ internal static class UpstreamSettings
         var all = new List<KeyValuePair<string, FreeMap>>();
         UpstreamConfig? defaults = upstreams?.Defaults;
         var wildcard = new FreeMap(query.InheritsMeshGateway ? Layers(gateway, defaults, query, specific: null) : GetPairs(defaults));
-        if (defaults is not null || wildcard.Count > 0) all.Add(new(ConfigEntryKinds.Wildcard, wildcard));
+        if (defaults is not null || (wildcard.Count > 0 && !query.MayBeGateway)) all.Add(new(ConfigEntryKinds.Wildcard, wildcard));
         foreach (string name in query.Upstreams.Union(overrides.Keys))
         {
             // Later pairs replace earlier ones.

@@ -44,8 +44,10 @@ internal static class ServiceConfigResolver
         return new ServiceSettingsQuery(request.Name, request.Mode, request.MeshGateway.Mode, [.. local])
         {
             PeerUpstreams = [.. from upstream in named where upstream.Peer.Length > 0 select (upstream.Peer, upstream.ServiceName.Name)],
-            // A Consul.Fast agent without local upstreams uses this format too, but sends an empty list of IDs.
-            InheritsMeshGateway = format == Format.NamesWithPeers && request.UpstreamIds is null,
+            // Consul 1.14 needs the mode, and its requests look like those of 1.10, for which the inherited mode changes no route.
+            // A Consul.Fast agent without local upstreams sends names too, but with an empty list of IDs.
+            InheritsMeshGateway = format == Format.Ids || (format == Format.NamesWithPeers && request.UpstreamIds is null),
+            MayBeGateway = format == Format.Ids && request is { UpstreamIds: null or [], Mode: "" },
         };
     }
 
