@@ -144,6 +144,13 @@ internal sealed partial class LocalAgent(
         syncer.Pause();
         try
         {
+            // Some clients repeat a registration every few seconds, and a sidecar's name follows from its service's.
+            if (!state.ServiceExists(service.Id) && service.Kind != ServiceKinds.ConnectProxy
+                && DefinitionRules.FindNameWarning(service.Service) is { } unresolvable)
+            {
+                logger.ServiceNameNotInDns(unresolvable);
+            }
+
             DropOtherSpellings(service.Id, definitions);
             NodeService shown = central?.Apply(service, token) ?? service;
             state.AddService(shown, token, records, isNew: persist);

@@ -159,4 +159,7 @@ internal static partial class LogAgent
 
     [LoggerMessage(5696, LogLevel.Information, "all deregistrations and changes of maintenance mode are stored")]
     public static partial void PendingChangesStored(this ILogger logger);
+
+    [LoggerMessage(5697, LogLevel.Warning, "{Warning}")]
+    public static partial void ServiceNameNotInDns(this ILogger logger, string warning);
 }

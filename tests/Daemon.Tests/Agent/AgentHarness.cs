@@ -8,6 +8,7 @@ using Consul.Fast.Net.Metrics;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Net.Tls;
 using Consul.Fast.Storage.Records;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Agent;
@@ -19,7 +20,9 @@ internal sealed class AgentHarness : IAsyncDisposable
 
     private readonly bool _ownsDirectory;
 
-    public AgentHarness(Func<AgentConfig, AgentConfig>? configure = null, string? dataDirectory = null, FakeCatalog? catalog = null)
+    public AgentHarness(
+        Func<AgentConfig, AgentConfig>? configure = null, string? dataDirectory = null, FakeCatalog? catalog = null,
+        ILogger? logger = null)
     {
         _ownsDirectory = dataDirectory is null;
         DataDirectory = dataDirectory ?? Directory.CreateTempSubdirectory("agent-").FullName;
@@ -30,7 +33,8 @@ internal sealed class AgentHarness : IAsyncDisposable
         var tokens = new TokenStore();
         tokens.Load(Config);
         Host = new LocalAgentHost(
-            Config, NodeId, tokens, OpenAccess.Instance, Catalog.Calls, TlsContext.None, static () => 1, Wheel, NoMetrics.Instance, NullLoggerFactory.Instance);
+            Config, NodeId, tokens, OpenAccess.Instance, Catalog.Calls, TlsContext.None, static () => 1, Wheel, NoMetrics.Instance,
+            new SingleLoggerFactory(logger ?? NullLogger.Instance));
     }
 
     public FakeTimeProvider Time { get; } = new();
@@ -60,5 +64,16 @@ internal sealed class AgentHarness : IAsyncDisposable
         await Host.DisposeAsync();
         Wheel.Dispose();
         if (_ownsDirectory) Directory.Delete(DataDirectory, recursive: true);
+    }
+
+    private sealed class SingleLoggerFactory(ILogger logger) : ILoggerFactory
+    {
+        public ILogger CreateLogger(string categoryName) => logger;
+
+        public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException();
+
+        public void Dispose()
+        {
+        }
     }
 }

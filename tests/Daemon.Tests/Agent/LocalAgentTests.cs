@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Agent.Persistence;
+using Consul.Fast.Daemon.Tests.Pools;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 
@@ -16,6 +17,20 @@ public sealed class LocalAgentTests
         Assert.Equal(["own", "service:w1:1", "service:w1:2"], agent.Agent.State.Checks().Select(static check => check.CheckId));
         Assert.Equal("Service 'web' check", agent.Check("service:w1:1").Name);
         Assert.Equal(("mine", "w1", "web", "critical"), (agent.Check("own").Name, agent.Check("own").ServiceId, agent.Check("own").ServiceName, agent.Check("own").Status));
+    }
+
+    [Fact]
+    public async Task Name_that_DNS_cannot_resolve_is_logged_once()
+    {
+        var log = new LogLines();
+        await using var agent = new AgentHarness(logger: log);
+        string longest = new('a', 63);
+        foreach (string name in new[] { "shop.api", "shop.api", "shop_api", longest, longest + "b" })
+            Assert.Null(agent.AddService(new ServiceDefinition { Name = name }));
+
+        Assert.Equal(
+            ["shop.api", longest + "b"],
+            log.Lines.Where(static line => line.Contains("via DNS", StringComparison.Ordinal)).Select(static line => line.Split('"')[1]));
     }
 
     [Fact]

@@ -12,7 +12,6 @@ namespace Consul.Fast.Daemon.Config.Build;
 /// <summary>Warnings about configurations that work but are probably unintended.</summary>
 internal static class ConfigWarnings
 {
-    private const int MaxDnsLabel = 63;
     private const string DeploymentTable = "See https://www.consul.io/docs/internals/consensus.html#deployment-table";
 
     /// <param name="reader">A reader that ignores defaults, because only explicit settings cause a warning.</param>
@@ -26,6 +25,7 @@ internal static class ConfigWarnings
         AddNodeName(config.Node.Name, warnings);
         IEnumerable<NodeService> services = config.ServiceDefinitions.Select(ServiceConversion.ToService);
         warnings.AddRange(services.Select(DefinitionRules.FindPortWarning).OfType<string>());
+        AddRepeatedIds(config, warnings);
         foreach (string key in (ReadOnlySpan<string>)["encrypt_verify_incoming", "encrypt_verify_outgoing"])
         {
             if (!reader.Flag(key) || KeyringPaths.HasKey(config)) continue;
@@ -150,6 +150,20 @@ internal static class ConfigWarnings
         if (expect > 1) warnings.Add($"bootstrap_expect > 0: expecting {expect} servers");
     }
 
+    /// <summary>This is no error, because a later file may be meant to override a definition.</summary>
+    private static void AddRepeatedIds(AgentConfig config, List<string> warnings)
+    {
+        AddFor("service", config.ServiceDefinitions.Select(static service => service.Id.Length > 0 ? service.Id : service.Name));
+        foreach (var checks in config.CheckDefinitions.GroupBy(static check => check.ServiceId, StringComparer.OrdinalIgnoreCase))
+            AddFor("check", checks.Select(static check => check.CheckId.Length > 0 ? check.CheckId : check.Name));
+
+        void AddFor(string kind, IEnumerable<string> ids) => warnings.AddRange(
+            from id in ids.CountBy(static id => id, StringComparer.OrdinalIgnoreCase)
+            where id.Value > 1
+            select $"{id.Value} {kind} definitions have the ID {GoText.Quote(id.Key)}, so only the last one is registered. "
+                + "Give each its own 'id'.");
+    }
+
     private static void AddNodeName(string name, List<string> warnings)
     {
         if (!name.All(static c => char.IsAsciiLetterOrDigit(c) || c == '-'))
@@ -158,7 +172,7 @@ internal static class ConfigWarnings
                 $"Node name \"{name}\" will not be discoverable via DNS due to invalid characters. Valid characters include all "
                 + "alpha-numerics and dashes.");
         }
-        else if (Encoding.UTF8.GetByteCount(name) > MaxDnsLabel)
+        else if (Encoding.UTF8.GetByteCount(name) > DefinitionRules.MaxDnsLabel)
         {
             warnings.Add(
                 $"Node name \"{name}\" will not be discoverable via DNS due to it being too long. Valid lengths are between 1 and 63 "
