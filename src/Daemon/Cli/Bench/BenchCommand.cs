@@ -40,7 +40,7 @@ internal sealed class BenchCommand : ClientCommand
           Connections then open on demand, unless -connections sets their number.
 
           The exit code is 1 if a request failed, the rate was missed, a session was lost,
-          or the p99 exceeded -max-p99. With -ramp, it is 1 if no step held.
+          or the p99 exceeded -max-p99. With -ramp, it is 1 if the first step failed.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
@@ -120,7 +120,7 @@ internal sealed class BenchCommand : ClientCommand
             await File.WriteAllTextAsync(_flags.Chart, BenchChart.Draw(outcome, report, baseline), CancellationToken.None);
         if (outcome.Steps.Select(static step => step.Usage.ProcessError).OfType<string>().FirstOrDefault() is { } lost)
             return context.Fail($"Error: a process exited during the run: {lost}");
-        return outcome.Best.Problem is { } problem ? context.Fail($"Error: {problem}") : ExitCode.Success;
+        return outcome.Problem is { } problem ? context.Fail($"Error: {problem}") : ExitCode.Success;
     }
 
     private static async Task<bool> RemoveAsync(BenchData data, CommandContext context)

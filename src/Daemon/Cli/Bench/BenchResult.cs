@@ -53,6 +53,10 @@ internal sealed record BenchOutcome(string Title, string Unit, IReadOnlyList<Ben
     /// <summary>The last step that held, or else the one with the lowest load.</summary>
     public BenchResult Best => Steps.LastOrDefault(static step => step.Problem is null) ?? Steps[0];
 
+    /// <summary>Why the benchmark failed, or null. A ramp fails if its first step did, even if a lower load held.</summary>
+    public string? Problem => Best.Problem ?? (Steps.MinBy(static step => step.Start) is { Problem: { } problem } first
+        ? $"the starting load of {first.Load:N0} {Unit} did not hold: {problem}" : null);
+
     public BenchSetup? Setup { get; init; }
 
     public BenchTimeline? Timeline { get; init; }

@@ -34,6 +34,13 @@ public sealed class BenchRampTests : IDisposable
             outcome.Summary);
     }
 
+    [Theory]
+    [InlineData(400, null)]
+    [InlineData(399, "the starting load of 400 units did not hold: 1 of the requests failed (status 503: busy)")]
+    [InlineData(0, "1 of the requests failed (status 503: busy)")]
+    public async Task Ramp_fails_if_its_first_step_does(long capacity, string? problem) =>
+        Assert.Equal(problem, (await RampAsync(400, capacity, static step => step)).Problem);
+
     [Fact]
     public async Task Ramp_stops_lowering_a_load_at_which_nothing_succeeds()
     {
