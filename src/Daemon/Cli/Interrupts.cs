@@ -5,10 +5,12 @@ namespace Consul.Fast.Daemon.Cli;
 
 /// <summary>
 /// Cancels a command on a signal or when the caller cancels. Signals are forwarded to the child process, if there is one.
+/// SIGUSR1 and SIGUSR2 are discarded: they are meant for agents, but a signal that is sent by name reaches every command.
 /// </summary>
 internal sealed class Interrupts : IAsyncDisposable
 {
     private readonly ProcessSignals _signals;
+    private readonly PosixSignalRegistration[] _discarded;
     private readonly CancellationTokenSource _ended;
     private readonly Task _taking;
     private readonly Lock _gate = new();
@@ -24,6 +26,7 @@ internal sealed class Interrupts : IAsyncDisposable
     public Interrupts(ProcessSignals signals, CancellationToken cancellation)
     {
         _signals = signals;
+        _discarded = OperatingSystem.IsWindows() ? [] : [Discard(ProcessSignals.UserOne), Discard(ProcessSignals.UserTwo)];
         _ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         Token = _ended.Token;
         _taking = TakeAsync();
@@ -50,7 +53,12 @@ internal sealed class Interrupts : IAsyncDisposable
         _signals.Dispose();
         await _taking;
         _ended.Dispose();
+        foreach (PosixSignalRegistration registration in _discarded) registration.Dispose();
     }
+
+    /// <summary>Uses a handler, because a child process would inherit an ignored signal.</summary>
+    private static PosixSignalRegistration Discard(PosixSignal signal) =>
+        PosixSignalRegistration.Create(signal, static context => context.Cancel = true);
 
     private void Forward(PosixSignal signal)
     {

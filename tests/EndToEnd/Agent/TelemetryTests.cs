@@ -12,9 +12,6 @@ public sealed class TelemetryTests
     /// <summary>The capacity of a pipe buffer.</summary>
     private const int PipeSize = 64 * 1024;
 
-    /// <summary>SIGUSR1, which dumps the metrics to stderr.</summary>
-    private const int UserOne = 10;
-
     [Fact]
     public async Task Unread_output_blocks_neither_requests_nor_shutdown()
     {
@@ -27,7 +24,7 @@ public sealed class TelemetryTests
             Wrapper = ["sh", "-c", "exec \"$@\" > \"$0\" 2>&1", pipe],
             Flags = ["-log-level=trace"],
         });
-        agent.Send(UserOne);
+        agent.Send(Signal.UserOne);
         for (int i = 0; i < 100; i++) (await agent.Api.Put("/v1/kv/a", "1")).Expect(200);
         agent.Send(Signal.Terminate);
         Assert.Equal(1, await agent.WaitForExit(TimeSpan.FromSeconds(10)));

@@ -87,6 +87,24 @@ public sealed class ChildGroupTests : IAsyncLifetime
         await Until.True(() => !IsRunning(holder.Job) && holder.Process.HasExited, "the job and its parent have ended");
     }
 
+    [Theory]
+    [InlineData("lock", "job")]
+    [InlineData("watch", "-type=nodes")]
+    [Trait("LinuxOnly", "reads /proc")]
+    public async Task User_signals_are_discarded_and_keep_their_default_in_the_job(params string[] words)
+    {
+        const long UserSignals = (1 << (Signal.UserOne - 1)) | (1 << (Signal.UserTwo - 1));
+        Holder holder = await StartAsync(words);
+        string ignored = File.ReadLines($"/proc/{holder.Job}/status")
+            .Single(static line => line.StartsWith("SigIgn:", StringComparison.Ordinal));
+        Assert.Equal(0, long.Parse(ignored["SigIgn:".Length..], NumberStyles.HexNumber, CultureInfo.InvariantCulture) & UserSignals);
+
+        foreach (int signal in (int[])[Signal.UserOne, Signal.UserTwo, Signal.Terminate]) Signal.Send(holder.Process.Id, signal);
+
+        // A process that a signal has killed has an exit code above 128.
+        Assert.InRange(await WaitForExitAsync(holder.Process), 0, 1);
+    }
+
     [Fact]
     public async Task Background_process_of_a_finished_command_keeps_running()
     {
