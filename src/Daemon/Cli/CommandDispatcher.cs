@@ -76,7 +76,7 @@ internal sealed class CommandDispatcher
             return ExitCode.UnknownCommand;
         }
 
-        if (call.Help)
+        if (call.Help || command.IsHelpRequested(call.Arguments))
         {
             await context.Out.WriteLineAsync(ProgramName.Substitute(command.Help, context.Program));
             return ExitCode.Success;

@@ -19,6 +19,10 @@ internal abstract class FlagCommand : ICommand
 
     protected FlagSet Flags { get; } = new();
 
+    /// <summary>A help flag after the name of a child's program belongs to the child, as in <c>pg_dump -h HOST</c>.</summary>
+    public bool IsHelpRequested(string[] args) =>
+        Invocation.HasHelpFlag(ChildPosition is { } position ? args.Take(Flags.CountFlagWords(args) + position + 1) : args);
+
     public async Task<int> RunAsync(string[] args, CommandContext context)
     {
         if (!Flags.TryParse(args, out string error))
@@ -31,6 +35,7 @@ internal abstract class FlagCommand : ICommand
 
         if (Flags.Misplaced(FreeArguments) is { } flag)
             return context.Fail($"Flags must come before the arguments, but {flag} comes after them");
+        if (CheckStrayArguments(context) is { } stray) return context.Fail(stray);
         if (UsesCryptography && SystemLibraries.CheckOpenSsl() is { } missing) return context.Fail(missing);
         if (!UsesSystemCas(context)) context.DisableSystemCas();
         return await ExecuteAsync(Flags.Arguments, context);
@@ -43,7 +48,16 @@ internal abstract class FlagCommand : ICommand
     protected virtual string FlagErrorPrefix => "";
 
     /// <summary>The number of leading positional arguments that are allowed to look like flags.</summary>
-    protected virtual int FreeArguments => 0;
+    protected virtual int FreeArguments => ChildPosition is null ? 0 : int.MaxValue;
+
+    /// <summary>The index of the positional argument with which a child's command line starts, or null if there is no child.</summary>
+    protected virtual int? ChildPosition => null;
+
+    /// <summary>Every command that does not read its positional arguments must override this. It may depend on the flags.</summary>
+    protected virtual StrayArguments StrayArguments => StrayArguments.None;
+
+    /// <summary>The flags whose value is a note for people, so that the loss of its unquoted words is harmless.</summary>
+    protected virtual string[] TextFlags => [];
 
     /// <summary>Whether the command needs hashes, keys or certificates, apart from those of its connection to an agent.</summary>
     protected virtual bool UsesCryptography => false;
@@ -58,5 +72,33 @@ internal abstract class FlagCommand : ICommand
         context.Error.WriteLine();
         context.Error.WriteLine(ProgramName.Substitute(Help, context.Program));
         return ExitCode.Error;
+    }
+
+    /// <summary>Returns an error if ignoring the positional arguments would change what the command means, and otherwise warns.</summary>
+    /// <remarks>The messages do not quote the arguments, which may be tokens or keys.</remarks>
+    private string? CheckStrayArguments(CommandContext context)
+    {
+        // An empty argument is a script's unset variable.
+        string[] words = Array.FindAll(Flags.Arguments, static word => word.Length > 0);
+        if (words.Length == 0 || StrayArguments == StrayArguments.None) return null;
+        Flag? last = Flags.Last;
+        string place = last is null ? $"after \"{Name}\"" : $"after -{last.Name}";
+        bool isHarmless = StrayArguments == StrayArguments.Warn;
+        string advice = $"this command takes only flags, which \"{Name} -help\" lists";
+        if (last is { IsBoolean: true } && FlagParsers.TryParseBool(words[0], out bool value))
+        {
+            isHarmless = value && (isHarmless || words.Length == 1);
+            advice = $"a boolean flag takes a value only after \"=\", as in -{last.Name}={words[0]}";
+        }
+        else if (last is not null && TextFlags.Contains(last.Name))
+        {
+            // A misspelled flag is not part of the text.
+            isHarmless |= !words.Any(static word => word.StartsWith('-') && word.TrimStart('-') is [>= 'a' and <= 'z', ..]);
+            advice = "put a value of several words in quotes";
+        }
+
+        if (!isHarmless) return $"Unexpected argument {place}: {advice}";
+        context.Error.WriteLine($"Warning: ignoring the arguments {place}: {advice}");
+        return null;
     }
 }

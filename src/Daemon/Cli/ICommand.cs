@@ -18,6 +18,9 @@ internal interface ICommand
     /// <summary>The command's flag names, for shell completion.</summary>
     IEnumerable<string> FlagNames => [];
 
+    /// <summary>Returns whether the arguments that follow the command's name request its help.</summary>
+    bool IsHelpRequested(string[] args) => Invocation.HasHelpFlag(args);
+
     /// <summary>Runs the command with the arguments that follow its name, and returns the process exit code.</summary>
     Task<int> RunAsync(string[] args, CommandContext context);
 }

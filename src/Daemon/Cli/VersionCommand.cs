@@ -16,6 +16,8 @@ internal sealed class VersionCommand : FlagCommand
 
     public override string Synopsis => "Prints this binary's version and API level";
 
+    protected override StrayArguments StrayArguments => StrayArguments.Warn;
+
     protected override string Usage => """
         Usage: consul-fast version [options]
 

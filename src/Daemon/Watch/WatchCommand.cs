@@ -55,8 +55,7 @@ internal sealed class WatchCommand : ClientCommand
           A watch type is required. The other parameters depend on the type.
         """;
 
-    /// <summary>All remaining arguments belong to the child command.</summary>
-    protected override int FreeArguments => int.MaxValue;
+    protected override int? ChildPosition => 0;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
     {

@@ -41,6 +41,11 @@ public sealed class CommandDispatcherTests
     [Theory]
     [InlineData("kv get -h", "Usage: consul-fast kv get")]
     [InlineData("kv get x -http-addr y -help", "Usage: consul-fast kv get")]
+    [InlineData("lock -n 2 -h", "Usage: consul-fast lock")]
+    [InlineData("lock -name job -verbose jobs/backup -h", "Usage: consul-fast lock")]
+    [InlineData("watch -type key -key a --help", "Usage: consul-fast watch")]
+    [InlineData("exec -help uptime", "Usage: consul-fast exec")]
+    [InlineData("kv put key -h", "Usage: consul-fast kv put")]
     [InlineData("help init", "Usage: consul-fast init")]
     [InlineData("help kv get", "Usage: consul-fast kv get")]
     [InlineData("-help kv get", "Usage: consul-fast kv get")]
@@ -52,6 +57,20 @@ public sealed class CommandDispatcherTests
         Assert.Equal(0, run.Exit);
         Assert.StartsWith(start, run.Out);
         Assert.False(run.Out.EndsWith("\n\n", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("lock jobs/backup pg_dump -h db")]
+    [InlineData("lock -n 2 -verbose -name=job jobs/backup pg_dump --help")]
+    [InlineData("lock -- jobs/backup pg_dump -h db")]
+    [InlineData("watch -type nodes df -h")]
+    [InlineData("exec -shell=false df -h")]
+    public async Task Help_flag_of_a_child_does_not_stop_the_command(string line)
+    {
+        using var agent = new StubAgent { Otherwise = (403, "denied") };
+        CliRun run = await agent.Run(Words(line));
+        Assert.Equal((1, ""), (run.Exit, run.Out));
+        Assert.StartsWith("Error querying Consul agent", run.Error);
     }
 
     [Theory]

@@ -83,7 +83,7 @@ public sealed class PoolCommandTests
 
             dc1 (LAN) [s]:
 
-            """, ""), await agent.Run("keyring", "-list", "-local-only", "-relay-factor=3", "ignored"));
+            """, ""), await agent.Run("keyring", "-list", "-local-only", "-relay-factor=3"));
         Assert.Equal("""
             ==> Gathering installed primary encryption keys...
 

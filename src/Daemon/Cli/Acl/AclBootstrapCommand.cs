@@ -13,6 +13,8 @@ internal sealed class AclBootstrapCommand : AclCommand
 
     public override string Synopsis => "Issues a cluster's first management token";
 
+    protected override StrayArguments StrayArguments => StrayArguments.None;
+
     protected override string Usage => """
         Usage: consul-fast acl bootstrap [options] [SECRET FILE]
 

@@ -17,6 +17,10 @@ internal abstract class AclCommand(AclKind kind, string verb, ClientFlagSets set
 
     protected AclKind Kind => kind;
 
+    protected override StrayArguments StrayArguments => verb is "list" or "read" or "preview" ? StrayArguments.Warn : StrayArguments.Reject;
+
+    protected override string[] TextFlags => ["description", "display-name"];
+
     /// <summary>Null if -format is valid. Checked before any change, which would otherwise appear to have failed.</summary>
     protected string? FormatError => _format is { Value: not ("pretty" or "json") } format ? $"Unknown format: {format.Value}" : null;
 

@@ -26,6 +26,9 @@ internal sealed class PolicyCreateCommand : AclCommand
 
     public override string Synopsis => "Stores a named set of ACL rules";
 
+    /// <summary>Without rules, an argument after the description may be the file that has them.</summary>
+    protected override string[] TextFlags => _policy.Rules.IsSet || _fromToken.IsSet ? base.TextFlags : [];
+
     protected override string Usage => """
         Usage: consul-fast acl policy create -name NAME [options]
 

@@ -23,6 +23,9 @@ internal sealed class PolicyUpdateCommand : AclCommand
 
     public override string Synopsis => "Changes a policy's rules or other fields";
 
+    /// <summary>Without rules, an argument after the description may be the file that has them.</summary>
+    protected override string[] TextFlags => _policy.Rules.IsSet ? base.TextFlags : [];
+
     protected override string Usage => """
         Usage: consul-fast acl policy update [options]
 

@@ -11,6 +11,8 @@ internal sealed class InfoCommand() : ClientCommand(ClientFlagSets.Client)
 
     public override string Synopsis => "Prints an agent's internal statistics";
 
+    protected override StrayArguments StrayArguments => StrayArguments.Warn;
+
     protected override string Usage => """
         Usage: consul-fast info [options]
 

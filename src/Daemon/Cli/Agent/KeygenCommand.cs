@@ -11,6 +11,8 @@ internal sealed class KeygenCommand : FlagCommand
 
     public override string Synopsis => "Prints a random key for gossip encryption";
 
+    protected override StrayArguments StrayArguments => StrayArguments.Warn;
+
     protected override string Usage => """
         Usage: consul-fast keygen
 

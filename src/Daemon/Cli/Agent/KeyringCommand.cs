@@ -39,6 +39,8 @@ internal sealed class KeyringCommand : ClientCommand
 
     public override string Synopsis => "Lists and rotates the keys that encrypt gossip";
 
+    protected override StrayArguments StrayArguments => _list.Value || _listPrimary.Value ? StrayArguments.Warn : StrayArguments.Reject;
+
     protected override string Usage => """
         Usage: consul-fast keyring [options]
 

@@ -32,6 +32,10 @@ internal sealed class MaintCommand : ClientCommand
 
     public override string Synopsis => "Takes a node or an instance out of service, or back in";
 
+    protected override StrayArguments StrayArguments => _enable.Value || _disable.Value ? StrayArguments.Reject : StrayArguments.Warn;
+
+    protected override string[] TextFlags => [_reason.Name];
+
     protected override string Usage => """
         Usage: consul-fast maint [options]
 

@@ -32,6 +32,8 @@ internal sealed class MembersCommand : ClientCommand
 
     public override string Synopsis => "Lists the agents in the gossip pool";
 
+    protected override StrayArguments StrayArguments => StrayArguments.Warn;
+
     protected override string Usage => """
         Usage: consul-fast members [options]
 

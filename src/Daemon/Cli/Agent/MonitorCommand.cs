@@ -21,6 +21,8 @@ internal sealed class MonitorCommand : ClientCommand
 
     public override string Synopsis => "Follows a running agent's log";
 
+    protected override StrayArguments StrayArguments => StrayArguments.Warn;
+
     protected override string Usage => """
         Usage: consul-fast monitor [options]
 

@@ -9,6 +9,8 @@ internal sealed class ReloadCommand() : ClientCommand(ClientFlagSets.Client)
 
     public override string Synopsis => "Applies changed configuration files to a running agent";
 
+    protected override StrayArguments StrayArguments => StrayArguments.Warn;
+
     protected override string Usage => """
         Usage: consul-fast reload [options]
 

@@ -32,6 +32,10 @@ internal sealed class TlsCaCreateCommand : CertificateCommand
 
     public override string Synopsis => "Writes the certificate and key of a new CA";
 
+    protected override StrayArguments StrayArguments => StrayArguments.Reject;
+
+    protected override string[] TextFlags => ["common-name"];
+
     protected override string Usage => """
         Usage: consul-fast tls ca create [options]
 

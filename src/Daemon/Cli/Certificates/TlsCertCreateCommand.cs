@@ -46,6 +46,8 @@ internal sealed class TlsCertCreateCommand : CertificateCommand
 
     public override string Synopsis => "Issues a certificate for an agent or the CLI";
 
+    protected override StrayArguments StrayArguments => StrayArguments.Reject;
+
     protected override string Usage => """
         Usage: consul-fast tls cert create [options]
 

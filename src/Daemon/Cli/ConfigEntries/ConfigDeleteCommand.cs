@@ -25,6 +25,8 @@ internal sealed class ConfigDeleteCommand : ConfigEntryCommand
 
     public override string Synopsis => "Removes one config entry";
 
+    protected override StrayArguments StrayArguments => StrayArguments.Reject;
+
     protected override string Usage => """
         Usage: consul-fast config delete [options] -kind KIND -name NAME
                consul-fast config delete [options] -filename FILE

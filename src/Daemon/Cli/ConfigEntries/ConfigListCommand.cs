@@ -20,6 +20,8 @@ internal sealed class ConfigListCommand : ConfigEntryCommand
 
     public override string Synopsis => "Prints the names of one kind's config entries";
 
+    protected override StrayArguments StrayArguments => StrayArguments.Warn;
+
     protected override string Usage => """
         Usage: consul-fast config list [options] -kind KIND
 

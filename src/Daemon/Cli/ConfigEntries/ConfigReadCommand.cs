@@ -13,6 +13,8 @@ internal sealed class ConfigReadCommand() : ConfigEntryCommand("read")
 
     public override string Synopsis => "Prints one config entry as JSON";
 
+    protected override StrayArguments StrayArguments => StrayArguments.Warn;
+
     protected override string Usage => """
         Usage: consul-fast config read [options] -kind KIND -name NAME
 

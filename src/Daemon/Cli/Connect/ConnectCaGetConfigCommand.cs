@@ -9,6 +9,8 @@ internal sealed class ConnectCaGetConfigCommand() : ClientCommand(ClientFlagSets
 
     public override string Synopsis => "Prints the mesh CA's settings";
 
+    protected override StrayArguments StrayArguments => StrayArguments.Warn;
+
     protected override string Usage => """
         Usage: consul-fast connect ca get-config [options]
 

@@ -25,6 +25,8 @@ internal sealed class ConnectCaSetConfigCommand : ClientCommand
 
     public override string Synopsis => "Replaces the mesh CA's settings";
 
+    protected override StrayArguments StrayArguments => StrayArguments.Reject;
+
     protected override string Usage => """
         Usage: consul-fast connect ca set-config [options]
 

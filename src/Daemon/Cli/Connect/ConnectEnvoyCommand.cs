@@ -68,6 +68,8 @@ internal sealed class ConnectEnvoyCommand : ClientCommand
 
     public override string Synopsis => "Starts Envoy as a sidecar or gateway";
 
+    protected override StrayArguments StrayArguments => _bootstrap.Value ? StrayArguments.Warn : StrayArguments.None;
+
     protected override string Usage => """
         Usage: consul-fast connect envoy [options] [-- envoy options]
 

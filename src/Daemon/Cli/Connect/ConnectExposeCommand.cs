@@ -37,6 +37,8 @@ internal sealed class ConnectExposeCommand : ClientCommand
 
     public override string Synopsis => "Routes an ingress gateway's port to a service";
 
+    protected override StrayArguments StrayArguments => StrayArguments.Reject;
+
     protected override string Usage => """
         Usage: consul-fast connect expose [options]
 

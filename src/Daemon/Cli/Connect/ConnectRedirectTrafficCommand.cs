@@ -47,6 +47,8 @@ internal sealed class ConnectRedirectTrafficCommand : ClientCommand
 
     public override string Synopsis => "Diverts TCP connections to a transparent proxy";
 
+    protected override StrayArguments StrayArguments => StrayArguments.Reject;
+
     protected override string Usage => """
         Usage: consul-fast connect redirect-traffic [options]
 

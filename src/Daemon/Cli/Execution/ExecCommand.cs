@@ -32,7 +32,7 @@ internal sealed class ExecCommand : ClientCommand
 
     public override string Synopsis => "Runs a command on many nodes and collects the output";
 
-    protected override int FreeArguments => int.MaxValue;
+    protected override int? ChildPosition => 0;
 
     protected override string Usage => """
         Usage: consul-fast exec [options] [-|command...]

@@ -8,6 +8,8 @@ internal sealed class IntentionListCommand() : IntentionCommand("list")
 {
     public override string Synopsis => "Prints a table of the intentions";
 
+    protected override StrayArguments StrayArguments => StrayArguments.Warn;
+
     protected override string Usage => """
         Usage: consul-fast intention list
 

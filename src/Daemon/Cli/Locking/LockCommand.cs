@@ -40,7 +40,7 @@ internal sealed class LockCommand : ClientCommand
 
     public override string Synopsis => "Runs a command under a distributed lock or semaphore";
 
-    protected override int FreeArguments => int.MaxValue;
+    protected override int? ChildPosition => 1;
 
     protected override string Usage => """
         Usage: consul-fast lock [options] prefix child...

@@ -12,6 +12,8 @@ internal sealed class OperatorAutopilotGetConfigCommand : OperatorCommand
 
     public override string Synopsis => "Prints autopilot's settings";
 
+    protected override StrayArguments StrayArguments => StrayArguments.Warn;
+
     protected override string Usage => """
         Usage: consul-fast operator autopilot get-config [options]
 

@@ -58,6 +58,8 @@ internal sealed class OperatorAutopilotSetConfigCommand : OperatorCommand
 
     public override string Synopsis => "Changes autopilot's settings";
 
+    protected override StrayArguments StrayArguments => StrayArguments.Reject;
+
     protected override string Usage => """
         Usage: consul-fast operator autopilot set-config [options]
 

@@ -19,6 +19,8 @@ internal sealed class OperatorAutopilotStateCommand : OperatorCommand
 
     public override string Synopsis => "Prints autopilot's view of each server";
 
+    protected override StrayArguments StrayArguments => StrayArguments.Warn;
+
     protected override string Usage => """
         Usage: consul-fast operator autopilot state [options]
 

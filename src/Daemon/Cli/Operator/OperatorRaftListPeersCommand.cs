@@ -10,6 +10,8 @@ internal sealed class OperatorRaftListPeersCommand : OperatorCommand
 
     public override string Synopsis => "Lists the servers that take part in Raft";
 
+    protected override StrayArguments StrayArguments => StrayArguments.Warn;
+
     protected override string Usage => """
         Usage: consul-fast operator raft list-peers [options]
 

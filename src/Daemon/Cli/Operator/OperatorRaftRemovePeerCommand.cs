@@ -20,6 +20,8 @@ internal sealed class OperatorRaftRemovePeerCommand : OperatorCommand
 
     public override string Synopsis => "Drops a lost server from Raft";
 
+    protected override StrayArguments StrayArguments => StrayArguments.Reject;
+
     protected override string Usage => """
         Usage: consul-fast operator raft remove-peer [options]
 

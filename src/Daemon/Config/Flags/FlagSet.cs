@@ -20,6 +20,9 @@ internal sealed class FlagSet
     /// <summary>The positional arguments left by <see cref="TryParse"/>.</summary>
     public string[] Arguments { get; private set; } = [];
 
+    /// <summary>The flag that <see cref="TryParse"/> parsed last, or null.</summary>
+    public Flag? Last { get; private set; }
+
     /// <summary>
     /// After a failed <see cref="TryParse"/>, a "did you mean" suggestion in parentheses with a leading space; empty if there is none.
     /// </summary>
@@ -64,7 +67,7 @@ internal sealed class FlagSet
         while (next < args.Length)
         {
             string arg = args[next];
-            if (arg.Length < 2 || arg[0] != '-') break;
+            if (!IsFlag(arg)) break;
             next++;
             marked = arg == "--";
             if (marked) break;
@@ -74,6 +77,15 @@ internal sealed class FlagSet
         Arguments = args[next..].ToArray();
         _takesAnything = marked;
         return true;
+    }
+
+    /// <summary>Returns the number of leading words that are flags or their values, without setting any flag.</summary>
+    public int CountFlagWords(ReadOnlySpan<string> args)
+    {
+        int count = 0;
+        while (count < args.Length && IsFlag(args[count]))
+            count += _flags.GetValueOrDefault(args[count].TrimStart('-')) is { IsBoolean: false } ? 2 : 1;
+        return count;
     }
 
     /// <summary>
@@ -137,11 +149,14 @@ internal sealed class FlagSet
             return false;
         }
 
+        Last = flag;
         if (flag.TrySet(value, out error)) return true;
         string what = flag.IsBoolean ? $"boolean value \"{value}\" for" : $"value \"{value}\" for flag";
         error = $"invalid {what} -{name}: {error}";
         return false;
     }
+
+    private static bool IsFlag(string word) => word is ['-', _, ..];
 
     private static string Quoted(string value) => value.Length == 0 ? "" : $"\"{value}\"";
 

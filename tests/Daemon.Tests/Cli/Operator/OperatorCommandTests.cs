@@ -172,7 +172,7 @@ public sealed class OperatorCommandTests
             await agent.Run("operator", "raft", "remove-peer", "-id=zz"));
         Assert.Equal(
             new CliRun(1, "", "Error removing peer: an address or id is required for the peer to remove\n"),
-            await agent.Run("operator", "raft", "remove-peer", "x"));
+            await agent.Run("operator", "raft", "remove-peer"));
         Assert.Equal(
             new CliRun(1, "", "Error removing peer: cannot give both an address and id\n"),
             await agent.Run("operator", "raft", "remove-peer", "-id=a", "-address=b"));
