@@ -127,8 +127,8 @@ internal sealed class AgentCommand : ICommand
             : null;
         LoadedConfig running = loaded with { Config = config };
         int stopExitCode = SystemdService.GetStopExitCode(Environment.GetEnvironmentVariable);
-        int? exitCode = servers is null
-            ? null : await new StartStep(signals.Caught, logger, stopExitCode).RunAsync(ConfigureAsync, context.Cancellation);
+        var start = new StartStep(signals.Caught, logger, stopExitCode);
+        int? exitCode = servers is null ? null : await start.RunAsync(ConfigureAsync, context.Cancellation);
         if (exitCode is null)
         {
             var process = new AgentProcessContext(
@@ -141,7 +141,7 @@ internal sealed class AgentCommand : ICommand
                 Runtime = RuntimeDirectory.Find(context.Environment, logger),
                 Demo = _demo.Value,
             };
-            exitCode = await RunAsync(process, signals, logger, error, context.Cancellation);
+            exitCode = await RunAsync(process, start, signals, logger, error, context.Cancellation);
         }
 
         logger.ExitCode(exitCode.Value);
@@ -162,7 +162,8 @@ internal sealed class AgentCommand : ICommand
     }
 
     private async Task<int> RunAsync(
-        AgentProcessContext process, ProcessSignals signals, ILogger logger, TextWriter error, CancellationToken cancellation)
+        AgentProcessContext process, StartStep start, ProcessSignals signals, ILogger logger, TextWriter error,
+        CancellationToken cancellation)
     {
         bool created = false;
         try
@@ -170,7 +171,7 @@ internal sealed class AgentCommand : ICommand
             using var pidFile = new PidFile(process.Config.Node.PidFile, logger);
             await using IAgentProcess agent = _factory(process);
             created = true;
-            return await new AgentRunner(agent, process, signals.Caught, error).RunAsync(cancellation);
+            return await new AgentRunner(agent, process, signals.Caught, error).RunAsync(start, pidFile, cancellation);
         }
         catch (Exception e)
         {

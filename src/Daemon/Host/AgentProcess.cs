@@ -157,6 +157,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
     public async Task StartAsync(CancellationToken cancellation)
     {
         IReadOnlyList<WatchDefinition> watches = AgentWatches.Read(_config);
+        if (_config.Node.AutoReload) _files = new ConfigWatch(_context.ConfigFiles, ReloadAsync, _context.Time, _logger);
         if (_certificate is not null) await _certificate.EnrollAsync(cancellation);
         await _certificates.StartAsync(() => _ = RenewWatchesAsync(), cancellation);
         (int rpcPort, string restoreChecksum) = await _role.ListenAsync(cancellation);
@@ -177,8 +178,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         _coordinates?.Start();
         _certificate?.Start();
         _trust?.Start();
-        if (_config.Node.AutoReload)
-            _files = new ConfigWatch(_context.ConfigFiles, ReloadAsync, _context.Time, _logger);
+        _files?.Start();
     }
 
     public async Task<string?> ReloadAsync()

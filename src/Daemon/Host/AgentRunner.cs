@@ -20,10 +20,10 @@ internal sealed class AgentRunner(
 
     private readonly ILogger _logger = context.Logging.CreateLogger("agent");
 
-    public async Task<int> RunAsync(CancellationToken cancellation)
+    /// <param name="start">Has run any earlier steps of the startup.</param>
+    public async Task<int> RunAsync(StartStep start, PidFile pidFile, CancellationToken cancellation)
     {
-        var start = new StartStep(signals, _logger, context.StopExitCode);
-        if (await start.RunAsync(process.StartAsync, cancellation) is { } startExitCode) return startExitCode;
+        if (await start.RunAsync(token => StartAsync(pidFile, token), cancellation) is { } startExitCode) return startExitCode;
         _logger.Running();
         if (HeapState.Limit is > 0 and var limit) _logger.MemoryLimited(limit >> 20);
         if (HeapState.IsLimitVariableMalformed) _logger.MemoryLimitIgnored();
@@ -31,6 +31,7 @@ internal sealed class AgentRunner(
         // The multiplier also applies to client agents and to dev mode, whose own timeout is too short for any trim.
         var rules = new HeapRules(RaftTimings.ForMultiplier(context.Config.Raft.Multiplier).Heartbeat);
         using var heap = new HeapMonitor(rules, context.Time);
+        if (start.IsReloadPending) await ReloadAsync();
         Task<int> ended = process.Ended;
         while (true)
         {
@@ -47,6 +48,12 @@ internal sealed class AgentRunner(
             if (!signals.TryRead(out PosixSignal caught)) continue;
             if (await HandleAsync(caught) is { } exitCode) return exitCode;
         }
+    }
+
+    private async Task StartAsync(PidFile pidFile, CancellationToken cancellation)
+    {
+        await process.StartAsync(cancellation);
+        pidFile.TakeOver();
     }
 
     /// <summary>Handles a signal. Returns the exit code if the signal stops the agent, otherwise null.</summary>

@@ -32,8 +32,11 @@ internal sealed class ConfigWatch : IDisposable
         _logger = logger;
         _loaded = _seen = Fingerprint();
         var poll = new CoalescedWork(ConfigFileQueue.Shared, Poll);
-        _timer = time.CreateTimer(_ => poll.Request(), null, s_interval, s_interval);
+        _timer = time.CreateTimer(_ => poll.Request(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
+
+    /// <summary>Starts polling. Changes since the construction cause a reload too.</summary>
+    public void Start() => _timer.Change(s_interval, s_interval);
 
     public void Dispose()
     {

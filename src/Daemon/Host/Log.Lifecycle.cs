@@ -42,8 +42,8 @@ internal static partial class LogLifecycle
     [LoggerMessage(5003, LogLevel.Information, "Caught: signal={Signal}")]
     public static partial void CaughtSignal(this ILogger logger, string signal);
 
-    [LoggerMessage(5004, LogLevel.Error, "Caught: signal={Signal} error={Error}")]
-    public static partial void RejectedSignal(this ILogger logger, string signal, string error);
+    [LoggerMessage(5004, LogLevel.Information, "Caught SIGHUP, and will reload the configuration once the agent has started")]
+    public static partial void ReloadDeferred(this ILogger logger);
 
     [LoggerMessage(5005, LogLevel.Information, "Graceful shutdown disabled. Exiting")]
     public static partial void GracefulShutdownDisabled(this ILogger logger);

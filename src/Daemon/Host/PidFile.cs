@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Net.GoCompat;
@@ -6,11 +7,16 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Host;
 
-/// <summary>The file that holds the process ID while the agent runs.</summary>
+/// <summary>
+/// The file that holds the process ID while the agent runs. It is written before the start, so that scripts can signal an agent that is
+/// still starting. If it names a running process, it is replaced only after a successful start: that process is either the same agent,
+/// started twice by mistake, or has merely received the ID of a crashed agent.
+/// </summary>
 internal sealed class PidFile : IDisposable
 {
     private readonly string _path;
     private readonly ILogger _logger;
+    private bool _isWritten;
 
     /// <param name="path">Empty for no file.</param>
     /// <exception cref="ConfigException">The file cannot be written.</exception>
@@ -18,20 +24,28 @@ internal sealed class PidFile : IDisposable
     {
         _path = path;
         _logger = logger;
-        if (path.Length == 0) return;
+        if (ReadProcessId() is not { } id || !IsRunning(id)) TakeOver();
+    }
+
+    /// <summary>Writes this process's ID, whichever process the file names.</summary>
+    /// <exception cref="ConfigException">The file cannot be written.</exception>
+    public void TakeOver()
+    {
+        if (_path.Length == 0 || (_isWritten && ReadProcessId() == Environment.ProcessId)) return;
         try
         {
-            PlatformFiles.WriteAllText(path, Environment.ProcessId.ToString(CultureInfo.InvariantCulture));
+            PlatformFiles.WriteAllText(_path, Environment.ProcessId.ToString(CultureInfo.InvariantCulture));
+            _isWritten = true;
         }
         catch (Exception e) when (GoErrors.IsFileError(e))
         {
-            throw new ConfigException($"Could not open pid file: {GoErrors.File("open", path, e)}", e);
+            throw new ConfigException($"Could not open pid file: {GoErrors.File("open", _path, e)}", e);
         }
     }
 
     public void Dispose()
     {
-        if (_path.Length == 0) return;
+        if (!_isWritten || ReadProcessId() != Environment.ProcessId) return;
         try
         {
             File.Delete(_path);
@@ -39,6 +53,35 @@ internal sealed class PidFile : IDisposable
         catch (Exception e) when (GoErrors.IsFileError(e))
         {
             _logger.PidFileNotRemoved(_path, GoErrors.Reason(e, _path));
+        }
+    }
+
+    private static bool IsRunning(int id)
+    {
+        try
+        {
+            using var process = Process.GetProcessById(id);
+            return true;
+        }
+        catch (ArgumentException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Returns null if the file is missing or unreadable, or has no process ID.</summary>
+    private int? ReadProcessId()
+    {
+        try
+        {
+            if (!File.Exists(_path)) return null;
+            // A pipe or a device has no length, and reading it could block.
+            if ((File.ResolveLinkTarget(_path, returnFinalTarget: true) ?? new FileInfo(_path)) is FileInfo { Length: 0 }) return null;
+            return int.TryParse(File.ReadAllText(_path), CultureInfo.InvariantCulture, out int id) && id > 0 ? id : null;
+        }
+        catch (Exception e) when (GoErrors.IsFileError(e))
+        {
+            return null;
         }
     }
 }

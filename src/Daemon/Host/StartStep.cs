@@ -6,11 +6,14 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Host;
 
-/// <summary>Runs one step of the agent's startup, and cancels it if a termination signal arrives.</summary>
+/// <summary>Runs the steps of the agent's startup, one at a time, and cancels a step if a termination signal arrives.</summary>
 /// <param name="stopExitCode">The exit code after a termination signal.</param>
 internal sealed class StartStep(ChannelReader<PosixSignal> signals, ILogger logger, int stopExitCode)
 {
     private bool _isSignaled;
+
+    /// <summary>Whether a SIGHUP arrived during a step. The agent has read its files by then, so it must reload once it runs.</summary>
+    public bool IsReloadPending { get; private set; }
 
     /// <summary>Runs the step. Returns null if startup continues, or the exit code if the step failed or a signal arrived.</summary>
     public async Task<int?> RunAsync(Func<CancellationToken, Task> step, CancellationToken cancellation)
@@ -44,7 +47,8 @@ internal sealed class StartStep(ChannelReader<PosixSignal> signals, ILogger logg
             {
                 if (signal == PosixSignal.SIGHUP)
                 {
-                    logger.RejectedSignal(ProcessSignals.Name(signal), "cannot reload before agent started");
+                    logger.ReloadDeferred();
+                    IsReloadPending = true;
                     continue;
                 }
 

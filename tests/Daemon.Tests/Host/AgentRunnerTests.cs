@@ -113,8 +113,25 @@ public sealed class AgentRunnerTests : IDisposable
         _process.Starting = static cancellation => Task.Delay(Timeout.Infinite, cancellation);
         (int exitCode, string log) = await RunAsync(new NodeConfig(), PosixSignal.SIGHUP, PosixSignal.SIGTERM);
         Assert.Equal(1, exitCode);
-        Assert.Contains("cannot reload before agent started", log, StringComparison.Ordinal);
+        Assert.Contains("will reload the configuration once the agent has started", log, StringComparison.Ordinal);
+        Assert.Equal(0, _process.Reloads);
         Assert.DoesNotContain("Consul agent running!", log, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Sighups_during_startup_cause_one_reload_afterwards()
+    {
+        _process.Starting = async _ =>
+        {
+            _signals.Writer.TryWrite(PosixSignal.SIGHUP);
+            _signals.Writer.TryWrite(PosixSignal.SIGHUP);
+            await Until.True(() => _signals.Reader.Count == 0, "the signals are taken");
+            Assert.Equal(0, _process.Reloads);
+            _process.End.SetResult(0);
+        };
+
+        Assert.Equal(0, (await RunAsync(new NodeConfig())).ExitCode);
+        Assert.Equal(1, _process.Reloads);
     }
 
     [Theory]
@@ -161,7 +178,10 @@ public sealed class AgentRunnerTests : IDisposable
             var runner = new AgentRunner(_process, context with { StopExitCode = _stopExitCode }, _signals.Reader, TextWriter.Null);
             if (_process.Starting is null) _process.Started = () => Send(signals);
             else Send(signals);
-            exitCode = await runner.RunAsync(CancellationToken.None).WaitAsync(Deadline);
+            Microsoft.Extensions.Logging.ILogger logger = logging.CreateLogger("agent");
+            using var pidFile = new PidFile("", logger);
+            var start = new StartStep(_signals.Reader, logger, _stopExitCode);
+            exitCode = await runner.RunAsync(start, pidFile, CancellationToken.None).WaitAsync(Deadline);
         }
 
         return (exitCode, Encoding.UTF8.GetString(_output.ToArray()));

@@ -128,7 +128,13 @@ public sealed class SignalTests
     public async Task Pid_file_lives_as_long_as_the_agent()
     {
         string file = Path.Combine(Leftovers.NewFolder("pid"), "agent.pid");
+        // After a crash, an unrelated process may have the ID in the file.
+        File.WriteAllText(file, $"{Environment.ProcessId}");
         using Agent agent = await Agent.StartAsync(new AgentOptions { Flags = [$"-pid-file={file}"] });
+        await Until.True(() => agent.Output.Contains("agent running!"), "the end of the start");
+        CommandResult second = await agent.Run(
+            "agent", "-server", "-bind=127.0.0.1", $"-server-port={agent.ServerPort}", $"-data-dir={agent.DataDir}", $"-pid-file={file}");
+        Assert.Contains("Error starting agent", second.Out);
         Assert.Equal(agent.ProcessId.ToString(), File.ReadAllText(file).Trim());
         agent.Send(Signal.Terminate);
         await agent.WaitForExit();
