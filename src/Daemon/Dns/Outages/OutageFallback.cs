@@ -79,7 +79,7 @@ internal sealed class OutageFallback(AgentConfig config, RpcServices services, L
     {
         CacheKey key = GetKey(method.Name, request) with { Peer = request.PeerName };
         Task<RpcResult<T>>? reading = null;
-        if (!_probe.PollSilence())
+        if (!_probe.IsSilent)
         {
             // The read outlives a lookup that falls back, so that even a late reply replaces the last result.
             (RpcResult<T> prompt, reading) =

@@ -19,7 +19,6 @@ internal sealed class OutageProbe(RpcServices services, string datacenter, strin
 
     private TaskCompletionSource<bool>? _verdict;
     private long _startedAt;
-    private volatile bool _isNeeded;
     private volatile bool _hasReply;
 
     /// <summary>How long the servers have been silent, counted from the overdue read. Valid once an outage is confirmed.</summary>
@@ -28,13 +27,8 @@ internal sealed class OutageProbe(RpcServices services, string datacenter, strin
     /// <summary>Records a reply to any read, which overrules the probe in flight.</summary>
     public void NoteReply() => _hasReply = true;
 
-    /// <summary>Returns whether a probe is overdue and still in flight. Probes continue for as long as lookups call this.</summary>
-    public bool PollSilence()
-    {
-        if (_hasReply || Volatile.Read(ref _verdict) is not { Task.IsCompleted: true }) return false;
-        _isNeeded = true;
-        return true;
-    }
+    /// <summary>Returns whether a probe is overdue and still in flight.</summary>
+    public bool IsSilent => !_hasReply && Volatile.Read(ref _verdict) is { Task.IsCompleted: true };
 
     /// <summary>Returns true if no server serves a read within <see cref="OverdueAfter"/>.</summary>
     public async Task<bool> ConfirmOutageAsync(string token)
@@ -61,13 +55,13 @@ internal sealed class OutageProbe(RpcServices services, string datacenter, strin
         return await verdict.Task;
     }
 
+    /// <summary>Continues for as long as the silence, even without lookups, so that the next lookup does not wait it out again.</summary>
     private async Task<bool> ProbeAsync(string token)
     {
         try
         {
             while (true)
             {
-                _isNeeded = false;
                 long start = time.GetTimestamp();
                 using var timeout = new CancellationTokenSource(AttemptTimeout, time);
                 var request = new NodeSpecificRequest
@@ -82,7 +76,7 @@ internal sealed class OutageProbe(RpcServices services, string datacenter, strin
                 string? error = (await services.CallAsync(CatalogMethods.NodeServiceList, request)).Error;
                 if (error is null || !(timeout.IsCancellationRequested || SuggestsOutage(error))) return false;
                 // While reads fail promptly, each lookup can afford its own attempt.
-                if (!_isNeeded || _hasReply || time.GetElapsedTime(start) < OverdueAfter) return true;
+                if (_hasReply || time.GetElapsedTime(start) < OverdueAfter) return true;
             }
         }
         finally

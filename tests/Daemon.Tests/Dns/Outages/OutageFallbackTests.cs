@@ -38,6 +38,7 @@ public sealed class OutageFallbackTests : IMethodBinder, IDisposable
     private string? _readError;
     private string? _probeError;
     private string _token = "first";
+    private bool _probesTimeOut;
     private int _reads;
     private int _probes;
 
@@ -191,6 +192,19 @@ public sealed class OutageFallbackTests : IMethodBinder, IDisposable
     }
 
     [Fact]
+    public async Task Quiet_host_waits_out_a_silence_only_once()
+    {
+        var silence = new TaskCompletionSource();
+        (_readDelay, _probeDelay, _probesTimeOut) = (silence.Task, silence.Task, true);
+        Task<string> first = QueryAsync("web.node.consul");
+        await AdvanceUntilAsync(() => first.IsCompleted && Volatile.Read(ref _probes) >= 4);
+        Assert.Equal((Failed, 1), (await QueryAsync(Web).WaitAsync(Until.Deadline), _reads));
+
+        silence.SetResult();
+        await Until.True(async () => await QueryAsync(Web) == "1 2", "the end of the silence");
+    }
+
+    [Fact]
     public async Task Name_without_a_last_result_is_answered_after_a_short_pause()
     {
         await QueryAsync(Query);
@@ -257,7 +271,9 @@ public sealed class OutageFallbackTests : IMethodBinder, IDisposable
     {
         bool isProbe = request is NodeSpecificRequest { Node: "n1" };
         Interlocked.Increment(ref isProbe ? ref _probes : ref _reads);
-        await (isProbe ? _probeDelay : _readDelay);
+        CancellationToken timeout = isProbe && _probesTimeOut && request is QueryRequest probe ? probe.Cancellation : default;
+        await (isProbe ? _probeDelay : _readDelay).WaitAsync(timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (timeout.IsCancellationRequested) return RpcResult<TReply>.Fail(RpcErrors.Canceled);
         if ((isProbe ? _probeError : _readError) is { } error) return RpcResult<TReply>.Fail(error);
         object reply = request switch
         {
