@@ -29,6 +29,9 @@ internal sealed partial class KvStoreQuota(
     /// <summary>Small locks may exceed the limit by this fraction of it.</summary>
     private const int LockSpaceDivisor = 8;
 
+    /// <summary>The keys of tombstones may use this fraction of the memory outside any limit.</summary>
+    private const int TombstoneKeysDivisor = 16;
+
     /// <summary>
     /// What writes below a lock's folder may add to a store that was already above the limit. Small, because every election grants it
     /// again, also to a program that keeps adding keys there.
@@ -63,11 +66,11 @@ internal sealed partial class KvStoreQuota(
     private long DeletionLimit => Math.Max(ConfiguredLimit, budget.KvDeletionBytes);
 
     /// <summary>
-    /// Returns the size that counts toward the limit. The keys of tombstones count only to protect the memory, so they first use what a
-    /// lower configured limit leaves of the store's share.
+    /// Returns the size that counts toward the limit. The keys of tombstones count only to protect the memory, so they first use a
+    /// space of their own, or what a lower configured limit leaves of the store's share if that is more.
     /// </summary>
     public long Measure(ClusterState state) => KvStoreSize.Measure(state)
-        - (Limit is > 0 and long limit ? Math.Clamp(budget.KvStoreBytes - limit, 0, KvStoreSize.MeasureTombstoneKeys(state)) : 0);
+        - (Limit is > 0 and long limit ? Math.Min(GetTombstoneKeySpace(limit), KvStoreSize.MeasureTombstoneKeys(state)) : 0);
 
     public Reservation Reserve(KvsRequest request) => Reserve(request, Add(default, request.Op, request.DirEnt));
 
@@ -85,6 +88,8 @@ internal sealed partial class KvStoreQuota(
     /// <summary>A rollback's request does not show its size, so it always needs a trial run.</summary>
     public Reservation ReserveRollback(KvHistoryRequest request) =>
         Reserve(request, new Demand(long.MaxValue, HasData: true, HasLargeValue: true));
+
+    private long GetTombstoneKeySpace(long limit) => Math.Max(budget.LimitBytes / TombstoneKeysDivisor, budget.KvStoreBytes - limit);
 
     private Demand Add(Demand demand, string op, DirEntry entry)
     {

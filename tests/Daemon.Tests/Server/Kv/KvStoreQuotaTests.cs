@@ -160,17 +160,24 @@ public sealed class KvStoreQuotaTests : IAsyncLifetime
         for (int i = 0; i < 40; i++) await AcceptAsync($"/v1/kv/locks/{i}?acquire={session}", Value(4000));
     }
 
-    [Fact]
-    public async Task Keys_of_tombstones_do_not_count_toward_a_limit_that_leaves_memory_for_them()
+    /// <summary>The store's share of the memory is 6,000 bytes, and a sixteenth is 1,000.</summary>
+    [Theory]
+    [InlineData(0, 1000)]
+    [InlineData(8000, 1000)]
+    [InlineData(4500, 1500)]
+    [InlineData(2000, 2000)]
+    public async Task Keys_of_tombstones_count_only_beyond_the_memory_that_is_left_for_them(long limit, long uncounted)
     {
-        string key = new('k', 1000);
+        await _server.DisposeAsync();
+        _server = await TestServer.StartAsync(memoryLimit: 16_000);
+        _server.KvQuota.ConfiguredLimit = -1;
+        string key = new('k', 2000);
         await AcceptAsync($"/v1/kv/{key}");
         await _server.DeleteAsync($"/v1/kv/{key}");
-        long withKeys = Size;
 
-        _server.KvQuota.ConfiguredLimit = 2 * Length;
+        _server.KvQuota.ConfiguredLimit = limit;
 
-        Assert.Equal((withKeys - key.Length, withKeys), (Size, KvStoreSize.Measure(_server.Store.Current)));
+        Assert.Equal(KvStoreSize.Measure(_server.Store.Current) - uncounted, Size);
     }
 
     [Theory]

@@ -3,7 +3,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Server;
 
-/// <summary>A queue whose tombstones take 1,000 bytes each, in a KV store whose limit of 100,000 bytes is all its memory.</summary>
+/// <summary>
+/// A queue whose tombstones take 1,000 bytes each, in a KV store with a limit of 100,000 bytes. Their keys have another 12,500 bytes.
+/// </summary>
 public sealed class TombstoneSpaceTests : IAsyncLifetime
 {
     private readonly FakeTimeProvider _time = new();
@@ -35,9 +37,9 @@ public sealed class TombstoneSpaceTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(100_000, 49, 49)]
-    [InlineData(100_000, 51, 0)]
-    [InlineData(-1, 51, 51)]
+    [InlineData(100_000, 56, 56)]
+    [InlineData(100_000, 57, 0)]
+    [InlineData(-1, 57, 57)]
     public async Task Tombstones_are_reaped_early_only_if_they_exceed_the_free_space(long limit, int deletions, int retained)
     {
         _server.KvQuota.ConfiguredLimit = limit;
@@ -50,7 +52,7 @@ public sealed class TombstoneSpaceTests : IAsyncLifetime
     public async Task Burst_is_rejected_at_the_limit_until_its_tombstones_are_a_minute_old()
     {
         Assert.Equal(200, (await _server.PutAsync("/v1/kv/other", "")).Status);
-        for (int i = 0; i < 99; i++) Assert.Equal(200, await PassAsync());
+        for (int i = 0; i < 112; i++) Assert.Equal(200, await PassAsync());
         Assert.Equal(507, await PassAsync());
         Assert.Equal(200, (await _server.DeleteAsync("/v1/kv/other")).Status);
 
