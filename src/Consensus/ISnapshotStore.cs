@@ -34,6 +34,9 @@ public interface ISnapshotSink : IAsyncDisposable
 {
     Stream Stream { get; }
 
+    /// <summary>Ends the writes, and opens what was written like <see cref="ISnapshotStore.Open"/>. The snapshot stays invisible.</summary>
+    Stream OpenWritten();
+
     /// <summary>Makes the snapshot durable and visible, then deletes snapshots beyond the retention count.</summary>
     ValueTask<SnapshotMeta> CommitAsync();
 }

@@ -31,6 +31,14 @@ public interface IStateMachine
     void Replace(IStateCapture capture);
 
     /// <summary>
+    /// Frees the memory of the current state, for a snapshot that does not fit beside it. Only <see cref="Read"/> and
+    /// <see cref="Replace"/> may follow, and readers must get an error until then.
+    /// </summary>
+    void Release()
+    {
+    }
+
+    /// <summary>
     /// Called when a recovery with <c>peers.json</c> has applied the whole log, before it captures the state. Later indexes may already
     /// have been used by servers that are lost.
     /// </summary>

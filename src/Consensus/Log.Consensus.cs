@@ -63,6 +63,11 @@ internal static partial class Log
     [LoggerMessage(3019, LogLevel.Information, "installed remote snapshot: index={Index} bytes={Bytes}")]
     public static partial void SnapshotInstalled(ILogger logger, ulong index, long bytes);
 
+    [LoggerMessage(3033, LogLevel.Warning,
+        "the last snapshot did not fit in memory beside the state, so the state is released to install this one; add memory: "
+        + "index={Index}")]
+    public static partial void InstallingWithoutState(ILogger logger, ulong index);
+
     [LoggerMessage(3020, LogLevel.Error, "failed to install snapshot: error={Error}")]
     public static partial void InstallFailed(ILogger logger, string error);
 

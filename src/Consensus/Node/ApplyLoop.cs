@@ -103,6 +103,23 @@ internal sealed class ApplyLoop(
     public void Restore(Stream state, SnapshotPosition position) =>
         Replace(machine.Read(state), position.Index, position.Term, position.Configuration);
 
+    /// <summary>
+    /// Frees the state, of which no snapshot can then be taken. Must be called within <see cref="RunAsync"/>, and be followed by
+    /// <see cref="Restore"/> or <see cref="StopAsync"/> before any entry is queued.
+    /// </summary>
+    public void Release()
+    {
+        _machineIndex = 0;
+        machine.Release();
+    }
+
+    /// <summary>Stops this loop and the node, because the state no longer matches the log.</summary>
+    public Task StopAsync(Exception cause) => RunAsync(_ =>
+    {
+        if (!_faulted) OnException(cause);
+        return true;
+    });
+
     /// <summary>Rolls back to a captured state. Must be called within <see cref="RunAsync"/>.</summary>
     public void Revert(EarlierState earlier)
     {

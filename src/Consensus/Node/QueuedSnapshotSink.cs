@@ -12,6 +12,9 @@ internal sealed class QueuedSnapshotSink(ISnapshotSink sink, WorkQueue queue) : 
         queue.RunAsync<ISnapshotSink>(() => new QueuedSnapshotSink(
             store.Create(position.Index, position.Term, position.Configuration.Configuration, position.Configuration.Index), queue));
 
+    /// <summary>Blocks on disk I/O.</summary>
+    public Stream OpenWritten() => sink.OpenWritten();
+
     public ValueTask<SnapshotMeta> CommitAsync() => new(queue.RunAsync(() => sink.CommitAsync().AsTask()).Unwrap());
 
     public ValueTask DisposeAsync() => new(queue.RunAsync(() => sink.DisposeAsync().AsTask()).Unwrap());

@@ -18,6 +18,9 @@ internal sealed class SnapshotInstaller(
     private CancellationTokenSource? _current;
     private Task _running = Task.CompletedTask;
 
+    /// <summary>Whether an install has failed for memory since the last successful one. Only the running install uses it.</summary>
+    private bool _lacksMemory;
+
     /// <summary>Starts an install. The core starts the next install only after this one has finished.</summary>
     public void Begin(SnapshotInstall install)
     {
@@ -51,13 +54,14 @@ internal sealed class SnapshotInstaller(
         try
         {
             await ReceiveAsync(install, current.Token).ConfigureAwait(false);
-            error = null;
+            (error, _lacksMemory) = (null, false);
             metrics.InstallSnapshot.RecordSince(start);
         }
         catch (Exception e)
         {
             // The old state has been restored, and the leader may retry, unless the failure has stopped this server.
             error = FileErrorText.Describe(e);
+            _lacksMemory |= e is OutOfMemoryException;
             Log.InstallFailed(logger, error);
         }
 
@@ -76,7 +80,10 @@ internal sealed class SnapshotInstaller(
         using IDisposable turn = await turns.EnterAsync(cancellation).ConfigureAwait(false);
         StateReplacement replacement = new(
             apply, store, new SnapshotPosition(request.LastLogIndex, request.LastLogTerm, request.Configuration));
-        await replacement.RunAsync(((SnapshotItem)install.Token).State, null, cancellation).ConfigureAwait(false);
+        Stream state = ((SnapshotItem)install.Token).State;
+        if (_lacksMemory) Log.InstallingWithoutState(logger, request.LastLogIndex);
+        await (_lacksMemory ? replacement.RunReleasingAsync(state, cancellation) : replacement.RunAsync(state, null, cancellation))
+            .ConfigureAwait(false);
         Log.SnapshotInstalled(logger, request.LastLogIndex, replacement.Size);
     }
 }

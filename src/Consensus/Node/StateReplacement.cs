@@ -5,7 +5,7 @@ namespace Consul.Fast.Consensus.Node;
 
 /// <summary>
 /// Replaces the state with an external snapshot. The snapshot is restored while it is being stored, so a snapshot that the state machine
-/// rejects never enters the local store. The replacement can be rolled back until it is complete.
+/// rejects never enters the local store. The replacement can be rolled back until it is complete, unless it releases the state.
 /// </summary>
 /// <remarks>The caller must hold the <see cref="SnapshotLock"/>, and the core must be holding back committed entries.</remarks>
 internal sealed class StateReplacement(ApplyLoop apply, ISnapshotStore store, SnapshotPosition position)
@@ -20,7 +20,7 @@ internal sealed class StateReplacement(ApplyLoop apply, ISnapshotStore store, Sn
     /// <summary>True once the new state is restored and stored.</summary>
     public bool IsDone => _stored is not null;
 
-    /// <summary>True if the new state has been visible, even if it was then rolled back.</summary>
+    /// <summary>True if the old state has been replaced or released, even if that was then rolled back.</summary>
     public bool HasReplacedState { get; private set; }
 
     /// <summary>Restores and stores the snapshot. On an exception, all changes are rolled back, or the server stops.</summary>
@@ -51,6 +51,34 @@ internal sealed class StateReplacement(ApplyLoop apply, ISnapshotStore store, Sn
 
         await UndoAsync().ConfigureAwait(false);
         return false;
+    }
+
+    /// <summary>
+    /// Like <see cref="RunAsync"/>, but needs the memory of only one state: the old one is released once the snapshot is verified on disk.
+    /// From then on, the replacement cannot be cancelled, and an exception stops the server.
+    /// </summary>
+    /// <remarks>
+    /// The snapshot is still committed last. After a crash or a failure, the server thus starts from its own snapshot and log, even if the
+    /// new state does not fit in its memory at all.
+    /// </remarks>
+    public async Task RunReleasingAsync(Stream state, CancellationToken cancellation)
+    {
+        try
+        {
+            ISnapshotSink sink = await QueuedSnapshotSink.CreateAsync(store, position, _files).ConfigureAwait(false);
+            await using (sink.ConfigureAwait(false))
+            {
+                await _files.RunAsync(() => StoreAndVerify(state, sink, cancellation)).ConfigureAwait(false);
+                cancellation.ThrowIfCancellationRequested();
+                await apply.RunAsync(l => ReleaseAndRestore(l, sink), _files).ConfigureAwait(false);
+                await CommitAsync(sink).ConfigureAwait(false);
+            }
+        }
+        catch (Exception ex) when (HasReplacedState)
+        {
+            await apply.StopAsync(ex).ConfigureAwait(false);
+            throw;
+        }
     }
 
     /// <summary>Rolls back to the old state and deletes the stored snapshot.</summary>
@@ -84,6 +112,22 @@ internal sealed class StateReplacement(ApplyLoop apply, ISnapshotStore store, Sn
     private static bool Revert(ApplyLoop apply, EarlierState before)
     {
         apply.Revert(before);
+        return true;
+    }
+
+    private static void StoreAndVerify(Stream state, ISnapshotSink sink, CancellationToken cancellation)
+    {
+        new StoringStream(state, sink.Stream, cancellation).StoreRest();
+        using Stream written = sink.OpenWritten();
+        written.CopyTo(Stream.Null);
+    }
+
+    private bool ReleaseAndRestore(ApplyLoop apply, ISnapshotSink sink)
+    {
+        using Stream written = sink.OpenWritten();
+        HasReplacedState = true;
+        apply.Release();
+        apply.Restore(written, position);
         return true;
     }
 

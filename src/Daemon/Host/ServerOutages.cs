@@ -11,7 +11,7 @@ internal static class ServerOutages
 
     /// <param name="server">Null on a client agent, which has no catalog and therefore reports no outages.</param>
     public static OutageTracker CreateTracker(ServerNode? server, TimeProvider time) =>
-        new(time, () => server is not null && IsUpToDate(server) ? server.Store.Current : null);
+        new(time, () => server is not null && IsUpToDate(server) && server.Store.Current is { IsReleased: false } state ? state : null);
 
     private static bool IsUpToDate(ServerNode server)
     {

@@ -36,7 +36,7 @@ internal sealed class BlockingQuery(IServerContext server, LeaderGate gate)
     {
         _queries.Record(1);
         ClusterState state = server.Store.Current;
-        return request.MinQueryIndex > 0 || request.RequireConsistent || request.Filter.Length > 0
+        return request.MinQueryIndex > 0 || request.RequireConsistent || request.Filter.Length > 0 || state.IsReleased
             || !MayRunHere(request, state, argument, isShort)
             ? RunSlowAsync(request, argument, run, isShort)
             : new ValueTask<RpcResult<T>>(Result(run(state, argument, null)));
@@ -121,6 +121,7 @@ internal sealed class BlockingQuery(IServerContext server, LeaderGate gate)
         QueryRequest request, ClusterState state, TArgument argument, WatchSet? watches,
         Func<ClusterState, TArgument, WatchSet?, QueryOutcome<T>> run)
     {
+        if (state.IsReleased) return QueryOutcome<T>.Fail(LeaderGate.StateReleased);
         if (request.Filter.Length == 0) return run(state, argument, watches);
         ValueTask<RpcResult<QueryOutcome<T>>> running =
             FilterRunner.RunAsync((state, argument, watches, run), static a => a.run(a.state, a.argument, a.watches));

@@ -7,6 +7,9 @@ namespace Consul.Fast.Daemon.Server;
 /// <summary>Decides whether this server may currently serve an RPC, and supplies the leader metadata for replies. Thread safe.</summary>
 internal sealed class LeaderGate(IServerContext server)
 {
+    /// <summary>The error of a read that finds a released state. Every agent retries this error on another server.</summary>
+    public const string StateReleased = RpcErrors.NoLeader;
+
     private volatile bool _wasComplete;
 
     /// <summary>
@@ -33,14 +36,14 @@ internal sealed class LeaderGate(IServerContext server)
 
     /// <summary>
     /// Whether this server may serve stale reads, which it may once it has caught up at least once since startup. Until then, it could
-    /// return an empty state, or one older than it returned before the restart.
+    /// return an empty state, or one older than it returned before the restart. False again while the state is released.
     /// </summary>
     public bool CanServeStale
     {
         get
         {
             if (!_wasComplete && !IsCurrent && server.Consensus.Status.CompleteAt is not null) _wasComplete = true;
-            return _wasComplete;
+            return _wasComplete && !server.Store.Current.IsReleased;
         }
     }
 
@@ -68,6 +71,7 @@ internal sealed class LeaderGate(IServerContext server)
         var held = new HoldTimer(server.Config.Server.RpcHoldTimeout, server.Time);
         for (ulong seen = Changes.Version; !CanServeStale; seen = Changes.Version)
         {
+            if (server.Store.Current.IsReleased) return StateReleased;
             if (server.IsLeaving || cancellation.IsCancellationRequested || held.IsOver) return RpcErrors.NoLeader;
             await Changes.WaitAsync(seen, held.Left, cancellation);
         }

@@ -114,6 +114,7 @@ internal sealed class ServerGauges : IDisposable
     {
         _metrics.SetGauge("raft.leader.oldestLogAge", _server.Consensus.Status.Role == RaftRole.Leader ? OldestLogAge() : 0);
         ClusterState state = _server.Store.Current;
+        if (state.IsReleased) return;
         StateCounts counts = state.Counts();
         _nodes.Record(counts.Nodes);
         _services.Record(counts.Services);

@@ -11,14 +11,20 @@ internal sealed class FileSnapshotSink(FileSnapshotStore store, string path, Sna
     private readonly string _unfinished = path + FileSnapshotStore.UnfinishedSuffix;
     private readonly BlockWriter _state =
         BlockWriter.Create(Path.Combine(path + FileSnapshotStore.UnfinishedSuffix, FileSnapshotStore.StateFile), format);
+    private bool _isWritten;
     private bool _committed;
 
     public Stream Stream => _state;
 
+    public Stream OpenWritten()
+    {
+        EndWrites();
+        return BlockReader.Open(Path.Combine(_unfinished, FileSnapshotStore.StateFile));
+    }
+
     public ValueTask<SnapshotMeta> CommitAsync()
     {
-        _state.Complete();
-        _state.Dispose();
+        EndWrites();
         var complete = meta with { Size = _state.Written };
         WriteMeta(complete);
         store.Publish(path);
@@ -31,6 +37,14 @@ internal sealed class FileSnapshotSink(FileSnapshotStore store, string path, Sna
         _state.Dispose();
         if (!_committed && Directory.Exists(_unfinished)) GradualDeleter.Shared.DeleteDirectory(_unfinished);
         return ValueTask.CompletedTask;
+    }
+
+    private void EndWrites()
+    {
+        if (_isWritten) return;
+        _state.Complete();
+        _state.Dispose();
+        _isWritten = true;
     }
 
     private void WriteMeta(SnapshotMeta complete)

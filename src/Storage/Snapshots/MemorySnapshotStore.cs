@@ -40,6 +40,8 @@ public sealed class MemorySnapshotStore(TimeProvider time) : ISnapshotStore
 
         public Stream Stream => _state;
 
+        public Stream OpenWritten() => new MemoryStream(_state.GetBuffer(), 0, (int)_state.Length, writable: false);
+
         public ValueTask<SnapshotMeta> CommitAsync()
         {
             SnapshotMeta complete = meta with { Size = _state.Length };

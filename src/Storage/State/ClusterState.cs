@@ -39,6 +39,12 @@ public sealed partial class ClusterState
     /// <summary>max(kvs, tombstones): the index reported for a missing key.</summary>
     public ulong KvTableIndex { get; }
 
+    /// <summary>
+    /// Whether this is only the remainder of a state that made way for a snapshot. It has no keys, sessions or catalogs, so a read must
+    /// fail instead of returning what it finds here.
+    /// </summary>
+    public bool IsReleased { get; internal init; }
+
     internal StateTables Tables { get; }
 
     /// <summary>Returns the number of nodes, services, instances and keys.</summary>

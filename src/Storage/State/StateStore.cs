@@ -93,14 +93,30 @@ public sealed class StateStore(
         return new StateCapture(tables, results, restored.Chunks);
     }
 
-    public void Replace(IStateCapture capture)
+    public void Replace(IStateCapture capture) => Replace((StateCapture)capture, isReleased: false);
+
+    /// <inheritdoc/>
+    /// <remarks>Like a replacement, this ends all blocking queries and subscriptions, whose results would keep rows alive.</remarks>
+    public void Release() =>
+        Replace(new StateCapture(ReleasedTables.Create(_current.Tables), WriteResults.CaptureCommitted(), chunks: []), isReleased: true);
+
+    public void MarkRecovery(ulong lastIndex)
     {
-        var replacement = (StateCapture)capture;
+        SystemMetadataCommands.Set(_edit, lastIndex, new SystemMetadataEntry(ClusterState.LastRecoveryKey, ""));
+        Publish(lastIndex, lastIndex);
+    }
+
+    /// <summary>Captures the published state, without the chunks of unfinished commands. May be called from any thread.</summary>
+    /// <param name="lastIndex">See <see cref="ClusterState.LastIndex"/>.</param>
+    internal StateCapture CapturePublished(out ulong lastIndex) => Capture(chunks: [], out lastIndex);
+
+    private void Replace(StateCapture replacement, bool isReleased)
+    {
         _edit.Reset(replacement.Tables);
         _edit.NextBatch();
         _chunks.Restore(replacement.Chunks);
         var logs = new ChangeLogs(kvLogBytes, CatalogLogBytes);
-        var state = new ClusterState(replacement.Tables, _current.Version + 1, previous: null, logs: logs);
+        var state = new ClusterState(replacement.Tables, _current.Version + 1, previous: null, logs: logs) { IsReleased = isReleased };
         state.Logs.Kv.StartAt(state.KvTableIndex, replacesState: _current.Version > 1);
         state.Logs.Catalog.StartAt(state.DumpIndex, replacesState: _current.Version > 1);
         state.Logs.Imports.StartAt(state.ImportsIndex, replacesState: _current.Version > 1);
@@ -112,16 +128,6 @@ public sealed class StateStore(
 
         Watches.Abandon(_current.Version);
     }
-
-    public void MarkRecovery(ulong lastIndex)
-    {
-        SystemMetadataCommands.Set(_edit, lastIndex, new SystemMetadataEntry(ClusterState.LastRecoveryKey, ""));
-        Publish(lastIndex, lastIndex);
-    }
-
-    /// <summary>Captures the published state, without the chunks of unfinished commands. May be called from any thread.</summary>
-    /// <param name="lastIndex">See <see cref="ClusterState.LastIndex"/>.</param>
-    internal StateCapture CapturePublished(out ulong lastIndex) => Capture(chunks: [], out lastIndex);
 
     private StateCapture Capture(IReadOnlyList<KeyValuePair<ulong, ChunkedOperation>> chunks, out ulong lastIndex)
     {

@@ -16,6 +16,14 @@ internal sealed class FakeMachine : IStateMachine
     /// <summary><see cref="Replace"/> throws after it has switched to the state that consists of this command.</summary>
     public string? FailingState { get; set; }
 
+    /// <summary>The most commands that the current state and a state that is read may have together.</summary>
+    public int Capacity { get; set; } = int.MaxValue;
+
+    public int Releases { get; private set; }
+
+    /// <summary>Runs after the state was released.</summary>
+    public Action? Released { get; set; }
+
     public IReadOnlyList<string> Applied { get { lock (_lock) return [.. _applied]; } }
 
     public void Apply(ReadOnlySpan<LogEntry> entries, Span<object?> results)
@@ -49,7 +57,15 @@ internal sealed class FakeMachine : IStateMachine
         using StreamReader reader = new(state, leaveOpen: true);
         string text = reader.ReadToEnd();
         if (text.StartsWith('!')) throw new InvalidDataException(text);
-        return new State([.. text.Split('\n', StringSplitOptions.RemoveEmptyEntries)]);
+        string[] commands = text.Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        return commands.Length + Applied.Count > Capacity ? throw new InsufficientMemoryException() : new State([.. commands]);
+    }
+
+    public void Release()
+    {
+        lock (_lock) _applied = [];
+        Releases++;
+        Released?.Invoke();
     }
 
     public void Replace(IStateCapture capture)

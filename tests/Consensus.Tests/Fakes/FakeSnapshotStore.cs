@@ -10,6 +10,9 @@ internal sealed class FakeSnapshotStore : ISnapshotStore
 
     public string? CommitError { get; set; }
 
+    /// <summary>Makes an uncommitted snapshot unreadable.</summary>
+    public string? WrittenError { get; set; }
+
     /// <summary>Runs before a snapshot becomes visible.</summary>
     public Action? BeforeCommit { get; set; }
 
@@ -44,6 +47,9 @@ internal sealed class FakeSnapshotStore : ISnapshotStore
         private readonly MemoryStream _state = new();
 
         public Stream Stream => _state;
+
+        public Stream OpenWritten() => store.WrittenError is { } error
+            ? throw new InvalidDataException(error) : new MemoryStream(_state.ToArray(), writable: false);
 
         public ValueTask<SnapshotMeta> CommitAsync()
         {

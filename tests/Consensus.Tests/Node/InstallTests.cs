@@ -15,6 +15,7 @@ public class InstallTests
         await cluster.ProposeAsync(leader, 50, "tail");
         cluster.Network.Rejoin(behind);
         await cluster.ConvergeAsync(250);
+        Assert.Equal(0, cluster[behind].Machine.Releases);
         RaftStatus status = cluster[behind].Status;
         SnapshotMeta stored = cluster[behind].Snapshots.List()[0];
         Assert.Equal(cluster[leader].Snapshots.List()[0].Index, stored.Index);
@@ -137,6 +138,82 @@ public class InstallTests
         await Until.True(() => held is { Reached.IsCompleted: true });
         await cluster.StopAsync(behind).WaitAsync(Until.Deadline);
         Assert.Empty(cluster[behind].Snapshots.List());
+    }
+
+    [Fact]
+    public async Task A_state_is_released_only_for_a_snapshot_that_did_not_fit_and_is_verified()
+    {
+        await using MemoryCluster cluster = await MemoryCluster.StartAsync("a", "b", "c");
+        (_, string behind) = await LeaveBehindAsync(cluster);
+        MemoryCluster.Server follower = cluster[behind];
+        (follower.Machine.Capacity, follower.Snapshots.WrittenError) = (250, "bad block");
+        cluster.Network.Rejoin(behind);
+        await Until.True(() => cluster.Network.Errors.Contains("bad block"));
+        Assert.Equal((0, 100), (follower.Machine.Releases, follower.Machine.Applied.Count));
+
+        follower.Snapshots.WrittenError = null;
+        await Until.True(() => follower.Status.LastSnapshotIndex > 0, "the install");
+        await cluster.ProposeAsync(await cluster.LeaderAsync(), 10, "tail");
+        await cluster.ConvergeAsync(210);
+        Assert.Equal(1, follower.Machine.Releases);
+        await cluster.StopAsync(behind);
+        await cluster.StartAsync(behind);
+        await cluster.ConvergeAsync(210);
+    }
+
+    [Theory]
+    [InlineData(150, null)]
+    [InlineData(250, "no space left on device")]
+    public async Task A_failure_after_the_release_stops_the_node_and_leaves_its_data(int capacity, string? commitError)
+    {
+        await using MemoryCluster cluster = await MemoryCluster.StartAsync("a", "b", "c");
+        (_, string behind) = await LeaveBehindAsync(cluster);
+        MemoryCluster.Server follower = cluster[behind];
+        ulong lastIndex = follower.Log.LastIndex;
+        (follower.Machine.Capacity, follower.Snapshots.CommitError) = (capacity, commitError);
+        cluster.Network.Rejoin(behind);
+
+        Exception cause = await follower.Node.Failure.WaitAsync(Until.Deadline);
+        Assert.IsType(commitError is null ? typeof(InsufficientMemoryException) : typeof(IOException), cause);
+        Assert.NotNull((await follower.Node.SnapshotAsync()).Error);
+        await cluster.StopAsync(behind);
+        Assert.Empty(follower.Snapshots.List());
+        Assert.Equal((1UL, lastIndex), (follower.Log.FirstIndex, follower.Log.LastIndex));
+
+        follower.Snapshots.CommitError = null;
+        await cluster.StartAsync(behind);
+        await cluster.ConvergeAsync(200);
+    }
+
+    [Fact]
+    [Trait("Suite", "Long")]
+    public async Task A_follower_without_its_state_votes_for_the_next_leader_and_completes_the_install()
+    {
+        await using MemoryCluster cluster = await MemoryCluster.StartAsync("a", "b", "c");
+        (string leader, string behind) = await LeaveBehindAsync(cluster);
+        MemoryCluster.Server follower = cluster[behind];
+        using ManualResetEventSlim open = new();
+        (follower.Machine.Capacity, follower.Machine.Released) = (250, () => open.Wait(Until.Deadline));
+        cluster.Network.Rejoin(behind);
+        await Until.True(() => follower.Machine.Releases == 1);
+
+        cluster.Network.CutOff(leader);
+        string other = cluster.Ids.Single(id => id != leader && id != behind);
+        await Until.True(() => cluster[other].Status.Role == RaftRole.Leader, "the next leader");
+        Assert.Equal("a snapshot is being restored", await ForceWithoutLeaderAsync());
+        open.Set();
+
+        cluster.Network.Rejoin(other);
+        await cluster.ProposeAsync(await cluster.LeaderAsync(other, behind), 10, "tail");
+        await cluster.ConvergeAsync(210, other, behind);
+        Assert.Equal(1, follower.Machine.Releases);
+
+        async Task<string?> ForceWithoutLeaderAsync()
+        {
+            cluster.Network.CutOff(other);
+            await Until.True(() => follower.Status.LeaderAddress.Length == 0, "the loss of the leader");
+            return await follower.Node.ForceNewClusterAsync();
+        }
     }
 
     /// <summary>Partitions one follower, then takes a snapshot that compacts the entries it missed from the leader's log.</summary>

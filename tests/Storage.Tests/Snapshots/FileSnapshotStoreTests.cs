@@ -59,6 +59,22 @@ public abstract class FileSnapshotStoreTests : IDisposable
     }
 
     [Fact]
+    public async Task Written_state_can_be_read_before_it_is_committed()
+    {
+        var state = State(BlockStream.BlockSize + 1, false);
+        var store = Store();
+        await using var sink = store.Create(5, 2, Configuration, 3);
+        sink.Stream.Write(state);
+
+        using var copy = new MemoryStream();
+        using (var written = sink.OpenWritten()) written.CopyTo(copy);
+
+        Assert.Equal(state, copy.ToArray());
+        Assert.Empty(store.List());
+        Assert.Equal(state, Load(store, await sink.CommitAsync()));
+    }
+
+    [Fact]
     public async Task Newest_come_first_and_two_are_retained()
     {
         var store = Store();

@@ -39,6 +39,7 @@ public sealed class AclReplayTests
         log.Append([.. commands.Select(static (command, i) => new LogEntry((ulong)i + 1, 1, EntryType.Command, command))]);
         foreach (byte[] command in commands[..applied]) Assert.Null(server.ApplyRaw(command));
         AclReplay.Run(scratch.Store, server.Store, log, first: 1, log.LastIndex);
+        Assert.True(scratch.State.IsReleased);
         return scratch.State.AclTokenBySecret(s_token.SecretId, watches: null).Value is not null;
     }
 

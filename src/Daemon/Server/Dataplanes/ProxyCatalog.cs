@@ -47,8 +47,8 @@ internal sealed class ProxyCatalog(IServerContext server, LeaderGate gate, Metho
     {
         var watches = new WatchSet();
         ClusterState state = server.Store.Current;
-        report(state.NodeService(node, serviceId, watches) is { } instance
-            ? CentralConfigMerge.Apply(state, instance, watches) : RpcResult<NodeService?>.Ok(null));
+        if (state.NodeService(node, serviceId, watches) is { } instance) report(CentralConfigMerge.Apply(state, instance, watches));
+        else if (!state.IsReleased) report(RpcResult<NodeService?>.Ok(null));
         return server.Store.Watches.WaitAsync(watches, state.Version, s_watchTimeout, stop);
     }
 

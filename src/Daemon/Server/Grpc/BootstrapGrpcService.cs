@@ -50,6 +50,7 @@ internal sealed partial class BootstrapGrpcService(IServerContext server, Leader
     {
         // The state is read before the token, so that nothing is sent that was written after the token lost a permission.
         ClusterState state = server.Store.Current;
+        if (state.IsReleased) return (null, new GrpcStatus(GrpcCode.Unavailable, LeaderGate.StateReleased));
         ResolvedToken caller = await server.Tokens.ResolveAsync(token);
         if (caller.Error is { } unresolved) return (null, GrpcErrors.ToStatus(unresolved, GrpcCode.Unauthenticated));
         if (invalid is not null) return (null, new GrpcStatus(GrpcCode.InvalidArgument, invalid));

@@ -70,6 +70,7 @@ internal sealed class ChangesService(IServerContext server, BlockingQuery querie
             // The status is published after the state, so the state has every command up to this applied index.
             RaftStatus status = server.Consensus.Status;
             ClusterState state = server.Store.Current;
+            if (state.IsReleased) return RpcResult<TSet>.Fail(LeaderGate.StateReleased);
             bool isBehind = reader.Position > Math.Max(Math.Max(status.AppliedIndex, state.LastIndex), 1);
             if (reader.Position == 0 || (confirms && isBehind && reader.Position > status.LastLogIndex)) return reader.Resync(state, 0);
             if (!isBehind && reader.Read(state) is { } changes) return changes;

@@ -55,6 +55,7 @@ internal sealed class ServiceEvents(EventPublisher publisher, StateStore store, 
             if (_lineage is null)
             {
                 ClusterState state = store.Current;
+                if (state.IsReleased) return new EventSubscription(this) { IsEnded = true };
                 QueryResult<IReadOnlyList<CheckServiceNode>> found = Find(state);
                 // A peer without imports has index 0, but a subscriber waits for a snapshot with a higher index.
                 (_lineage, _version, _instances, _index) = (state.Lineage, state.Version, found.Value, Math.Max(found.Index, 1));

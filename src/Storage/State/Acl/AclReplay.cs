@@ -29,6 +29,9 @@ public static class AclReplay
             if (commands.Length > 0) scratch.Apply(commands, new object?[commands.Length]);
             first += (ulong)count;
         }
+
+        // The scratch store lasts until the server has caught up, and must not keep a replaced catalog alive.
+        scratch.Release();
     }
 
     /// <summary>Returns whether an entry may change ACLs. Includes all chunks, because a chunk does not reveal its command type.</summary>

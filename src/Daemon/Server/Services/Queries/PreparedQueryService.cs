@@ -114,6 +114,7 @@ internal sealed class PreparedQueryService(
         ResolvedToken caller = await ResolveQueryTokenAsync(query, request);
         if (caller.Error is { } unresolved) return RpcResult<PreparedQueryExecuteResponse>.Fail(unresolved);
         ClusterState state = server.Store.Current;
+        if (state.IsReleased) return RpcResult<PreparedQueryExecuteResponse>.Fail(LeaderGate.StateReleased);
         // Imported nodes have no coordinates, and are unrelated to the local nodes of the same names.
         QuerySource source = query.Service.Peer.Length > 0 ? QuerySource.None : Source(state, query, request);
         (IReadOnlyList<CheckServiceNode> nearest, int[] ends) =
