@@ -2,6 +2,7 @@ using System.Globalization;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Audit;
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Grpc;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Role;
@@ -44,7 +45,7 @@ internal sealed class ClientNode : IAgentRole
         Servers = new ServerList(config.Node.Name, time);
         Dialer = tcp;
         var dialer = new RpcDialer(tcp);
-        var settings = new RpcPoolSettings { Datacenter = config.Node.Datacenter, Yamux = PoolYamux };
+        var settings = new RpcPoolSettings { Datacenter = config.Node.Datacenter, Yamux = PoolYamux, Replies = MemoryBudget.Replies };
         _pool = new RpcPool(dialer, settings, timers, loggers.CreateLogger("agent.client.rpc"));
         _limiter = new RpcLimiter(new RateLimiter(config.Limits.RpcRate, config.Limits.RpcMaxBurst, time), metrics);
         _writeIds = new WriteIdSupport(_outdated, config.Node.Datacenter);

@@ -81,12 +81,13 @@ internal class ServiceMethod<TRequest, TReply>(
     public RpcDecoder<RpcResult<TReply>> ReadReply { get; private init; } = readReply;
 
     /// <summary>The client stub.</summary>
-    public RpcMethodCall<TRequest, RpcResult<TReply>> Call { get; private init; } =
-        new(name, writeRequest, readReply)
-        {
-            AddNotices = static (reply, notices) => reply.With(notices),
-            GetCallerLeft = static request => (request as OrderedWrite)?.CallerLeft ?? CancellationToken.None,
-        };
+    public RpcMethodCall<TRequest, RpcResult<TReply>> Call => field ??= new(Name, WriteRequest, ReadReply)
+    {
+        AddNotices = static (reply, notices) => reply.With(notices),
+        GetCallerLeft = static request => (request as OrderedWrite)?.CallerLeft ?? CancellationToken.None,
+        MayResend = IsRepeatable,
+        PrepareResend = HoldTimer.WithoutWait,
+    };
 
     /// <summary>Enables conditional reads, whose replies omit the rows that a client agent holds. Null for other methods.</summary>
     public ConditionalRead<TReply>? Conditional
@@ -96,7 +97,6 @@ internal class ServiceMethod<TRequest, TReply>(
         {
             field = value;
             (WriteReply, ReadReply) = (ConditionalRead.WithPatch(WriteReply), ConditionalRead.WithPatch(ReadReply));
-            Call = new(Name, WriteRequest, ReadReply);
         }
     }
 

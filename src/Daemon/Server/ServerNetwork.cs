@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Datacenters;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Rpc;
@@ -31,11 +32,15 @@ internal sealed record ServerNetwork(
         string datacenter = agent.Config.Node.Datacenter;
         TcpDialer tcp = ServerDialers.Create(agent.Config, agent.Tls, agent.Network);
         var dialer = new RpcDialer(tcp);
-        var pool = new RpcPool(
-            dialer,
-            new RpcPoolSettings { Datacenter = datacenter, IdleStreamsMax = PoolIdleStreams, IdleTime = PoolIdleTime, Yamux = PoolYamux },
-            agent.Timers,
-            agent.Loggers.CreateLogger("agent.server.rpc"));
+        var settings = new RpcPoolSettings
+        {
+            Datacenter = datacenter,
+            IdleStreamsMax = PoolIdleStreams,
+            IdleTime = PoolIdleTime,
+            Yamux = PoolYamux,
+            Replies = MemoryBudget.Replies,
+        };
+        var pool = new RpcPool(dialer, settings, agent.Timers, agent.Loggers.CreateLogger("agent.server.rpc"));
         var wanMap = new WanMap(agent.Wan, datacenter);
         var datacenters = new DatacenterRoutes(datacenter, wanMap, PingAsync, agent.Time, agent.Metrics, agent.Loggers);
         return new ServerNetwork(tcp, dialer, pool, new ServerProbe(pool), new ServerLookup(datacenter), wanMap, datacenters);

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Numerics;
 
 namespace Consul.Fast.Net.Buffers;
 
@@ -12,6 +13,9 @@ public sealed class PooledBuffer : IBufferWriter<byte>
 
     /// <summary>Growing beyond this many bytes throws <see cref="BufferLimitException"/>.</summary>
     public int Limit { get; set; } = int.MaxValue;
+
+    /// <summary>Is asked before an array of a size replaces the previous one; false throws as <see cref="Limit"/> does.</summary>
+    public Func<int, bool>? MayGrow { get; set; }
 
     public int WrittenCount => _written;
 
@@ -54,6 +58,8 @@ public sealed class PooledBuffer : IBufferWriter<byte>
         if (needed > Array.MaxLength) throw new InsufficientMemoryException($"no buffer can hold {needed} bytes");
         if (needed > Limit) throw new BufferLimitException();
         int size = Math.Max((int)needed, Math.Max(FirstSize, (int)Math.Min(_array.Length * 2L, Array.MaxLength)));
+        if (MayGrow?.Invoke((int)Math.Min(BitOperations.RoundUpToPowerOf2((uint)size), int.MaxValue)) == false)
+            throw new BufferLimitException();
         byte[] larger = BufferPool.Shared.Rent(size);
         _array.AsSpan(0, _written).CopyTo(larger);
         if (_array.Length > 0) BufferPool.Shared.Return(_array);

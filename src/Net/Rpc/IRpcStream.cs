@@ -20,6 +20,9 @@ internal interface IRpcStream : IDuplexPipe
     /// <summary>Like <see cref="Broken"/>, but also cancelled when the peer half-closes the stream.</summary>
     CancellationToken InputEnded => CancellationToken.None;
 
+    /// <summary>Flushes the output, and completes only when the stream no longer holds any of it.</summary>
+    ValueTask<FlushResult> SendAllAsync() => Output.FlushAsync();
+
     /// <summary>Half-closes the stream after the written data.</summary>
     void Close();
 

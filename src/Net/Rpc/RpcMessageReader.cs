@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using System.Numerics;
 using Consul.Fast.Net.Buffers;
 using Consul.Fast.Net.MsgPack;
 
@@ -15,7 +16,8 @@ namespace Consul.Fast.Net.Rpc;
 /// <c>while (reader.Read(...) == NeedMore) reader.Accept(await input.ReadAsync())</c>.</para>
 /// <para>Not thread safe. A value is valid until <see cref="Release"/>, which must precede the next read.</para>
 /// </remarks>
-public sealed class RpcMessageReader(PipeReader input)
+/// <param name="reserve">Is asked before the value's memory grows to a size. Null to allow any size.</param>
+public sealed class RpcMessageReader(PipeReader input, Func<long, bool>? reserve = null)
 {
     /// <summary>
     /// Maximum bytes preallocated from a peer's declared length. Beyond this, the array doubles as data arrives, so a false length costs
@@ -25,10 +27,16 @@ public sealed class RpcMessageReader(PipeReader input)
 
     private const int FirstBytes = 4096;
 
+    /// <summary>A larger value with reserved memory is gathered in pieces, because doubling needs up to three times its size.</summary>
+    private const int PieceBytes = 1 << 20;
+
     private ReadOnlySequence<byte> _buffer;
     private MsgPackScanner _scanner;
     private byte[]? _gathered;
     private int _gatheredCount;
+
+    /// <summary>The full pieces that precede <see cref="_gathered"/>; null if there are none.</summary>
+    private List<byte[]>? _pieces;
     private bool _holding;
     private bool _completed;
 
@@ -121,9 +129,10 @@ public sealed class RpcMessageReader(PipeReader input)
             MsgPackScanStatus status = _scanner.Advance(segment.Span, maxBytes, out int used);
             if (status == MsgPackScanStatus.Malformed) return RpcReadStatus.Malformed;
             if (status == MsgPackScanStatus.TooLarge) return RpcReadStatus.TooLarge;
-            Append(segment.Span[..used]);
+            if (!TryAppend(segment.Span[..used])) return RpcReadStatus.NoMemory;
             taken += used;
             if (status != MsgPackScanStatus.Done) continue;
+            if (_pieces is not null) Join(_pieces);
             message = _gathered.AsMemory(0, _gatheredCount);
             _buffer = _buffer.Slice(taken);
             _scanner = default;
@@ -134,19 +143,36 @@ public sealed class RpcMessageReader(PipeReader input)
         return WhenDrained();
     }
 
-    private void Append(ReadOnlySpan<byte> bytes)
+    private bool TryAppend(ReadOnlySpan<byte> bytes)
     {
-        int needed = _gatheredCount + bytes.Length;
-        if (_gathered is null || needed > _gathered.Length) Grow(needed);
-        bytes.CopyTo(_gathered.AsSpan(_gatheredCount));
-        _gatheredCount = needed;
+        while (!bytes.IsEmpty)
+        {
+            if ((_gathered is null || _gatheredCount == _gathered.Length) && !TryGrow(bytes.Length)) return false;
+            int count = Math.Min(bytes.Length, _gathered!.Length - _gatheredCount);
+            bytes[..count].CopyTo(_gathered.AsSpan(_gatheredCount));
+            _gatheredCount += count;
+            bytes = bytes[count..];
+        }
+
+        return true;
     }
 
-    private void Grow(int needed)
+    private bool TryGrow(int arrived)
     {
-        int announced = needed + (int)Math.Min(_scanner.Announced, TrustedBytesMax);
-        int doubled = (int)Math.Min(2L * _gatheredCount, Array.MaxLength);
-        byte[] larger = BufferPool.Shared.Rent(Math.Max(Math.Max(announced, doubled), FirstBytes));
+        if (reserve is not null && _gatheredCount == PieceBytes)
+        {
+            if (!reserve(((_pieces?.Count ?? 0) + 2L) * PieceBytes)) return false;
+            byte[] next = BufferPool.Shared.Rent(PieceBytes);
+            (_pieces ??= []).Add(_gathered!);
+            (_gathered, _gatheredCount) = (next, 0);
+            return true;
+        }
+
+        long wanted = Math.Max((long)_gatheredCount + arrived + Math.Min(_scanner.Announced, TrustedBytesMax), FirstBytes);
+        if (reserve is not null) wanted = Math.Min(wanted, PieceBytes);
+        int size = (int)Math.Min((long)BitOperations.RoundUpToPowerOf2((ulong)wanted), Array.MaxLength);
+        if (reserve?.Invoke(size) == false) return false;
+        byte[] larger = BufferPool.Shared.Rent(size);
         if (_gathered is not null)
         {
             _gathered.AsSpan(0, _gatheredCount).CopyTo(larger);
@@ -154,14 +180,27 @@ public sealed class RpcMessageReader(PipeReader input)
         }
 
         _gathered = larger;
+        return true;
+    }
+
+    private void Join(List<byte[]> pieces)
+    {
+        int length = checked((pieces.Count * PieceBytes) + _gatheredCount);
+        // The pool rounds up to a power of two, which pays only for an array that it retains.
+        byte[] whole = length <= BufferPool.Shared.RetainedBytesMax / 2
+            ? BufferPool.Shared.Rent(length) : GC.AllocateUninitializedArray<byte>(length);
+        for (int i = 0; i < pieces.Count; i++) pieces[i].CopyTo(whole, i * PieceBytes);
+        _gathered.AsSpan(0, _gatheredCount).CopyTo(whole.AsSpan(pieces.Count * PieceBytes));
+        ReturnGathered();
+        (_gathered, _gatheredCount) = (whole, length);
     }
 
     private void ReturnGathered()
     {
         if (_gathered is null) return;
+        _pieces?.ForEach(static piece => BufferPool.Shared.Return(piece));
         BufferPool.Shared.Return(_gathered);
-        _gathered = null;
-        _gatheredCount = 0;
+        (_pieces, _gathered, _gatheredCount) = (null, null, 0);
     }
 
     private void Drain()

@@ -20,4 +20,7 @@ public enum RpcReadStatus
 
     /// <summary>The value exceeds the size limit.</summary>
     TooLarge,
+
+    /// <summary>The reader was denied the memory for the value.</summary>
+    NoMemory,
 }

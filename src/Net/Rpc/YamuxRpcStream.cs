@@ -22,6 +22,8 @@ internal sealed class YamuxRpcStream(YamuxStream stream) : IRpcStream
 
     public CancellationToken InputEnded => stream.InputEnded;
 
+    public ValueTask<FlushResult> SendAllAsync() => stream.SendAllAsync();
+
     public void Close() => stream.Close();
 
     public void Reset() => stream.Reset();

@@ -19,7 +19,7 @@ public sealed partial class YamuxSession : IThreadPoolWorkItem
     private const int PieceMin = 1024;
 
     /// <summary>A flush waits when a stream has this much queued, until the queue drops to half of this.</summary>
-    private const int QueueMark = 64 * 1024;
+    internal const int QueueMark = 64 * 1024;
 
     /// <summary>Maximum bytes that a work batch may accumulate before they are written early.</summary>
     private const int HoldMax = 64 * 1024;
@@ -74,7 +74,8 @@ public sealed partial class YamuxSession : IThreadPoolWorkItem
     void IThreadPoolWorkItem.Execute() => Pump();
 
     /// <summary>Queues the data written to the stream. See <see cref="YamuxStream.Output"/> for when the flush completes.</summary>
-    internal ValueTask<FlushResult> Flush(YamuxStream stream, CancellationToken cancellation)
+    /// <param name="mark">The flush waits if this much is queued, until half of it remains.</param>
+    internal ValueTask<FlushResult> Flush(YamuxStream stream, int mark, CancellationToken cancellation)
     {
         bool claimed;
         bool full;
@@ -82,11 +83,11 @@ public sealed partial class YamuxSession : IThreadPoolWorkItem
         {
             if (!QueueLocked(stream)) return new ValueTask<FlushResult>(s_over);
             claimed = ClaimWriter();
-            full = stream.Queued.Length >= QueueMark;
+            full = stream.Queued.Length >= mark;
         }
 
         if (claimed) Pump();
-        return full ? WaitForCapacity(stream, cancellation) : default;
+        return full ? WaitForCapacity(stream, mark, cancellation) : default;
     }
 
     internal void FlushAndClose(YamuxStream stream)
@@ -117,14 +118,15 @@ public sealed partial class YamuxSession : IThreadPoolWorkItem
 
     private bool HasWork => _control.Length > 0 || _small.First is not null || _round.First is not null;
 
-    private ValueTask<FlushResult> WaitForCapacity(YamuxStream stream, CancellationToken cancellation)
+    private ValueTask<FlushResult> WaitForCapacity(YamuxStream stream, int mark, CancellationToken cancellation)
     {
         short version;
         WaitCancellation? registration;
         lock (Gate)
         {
             if (stream.IsRemoved) return new ValueTask<FlushResult>(s_over);
-            if (stream.Queued.Length < QueueMark) return default;
+            if (stream.Queued.Length < mark) return default;
+            stream.Writer.ResumeAt = mark / 2;
             version = stream.Writer.Arm(cancellation, out registration);
         }
 
@@ -360,7 +362,7 @@ public sealed partial class YamuxSession : IThreadPoolWorkItem
             stream.Queued.Take(target.Slice(FrameHeader.Size, count));
             stream.SendWindow -= count;
             _queuedBytes -= count;
-            if (stream.Queued.Length <= QueueMark / 2) stream.Writer.Wake(default);
+            if (stream.Queued.Length <= stream.Writer.ResumeAt) stream.Writer.Wake(default);
             return FrameHeader.Size + count;
         }
 

@@ -126,6 +126,9 @@ public sealed class YamuxStream : IDuplexPipe
     /// <summary>Whether the stream has a frame ready to send.</summary>
     internal bool CanSend => Queued.IsEmpty ? IsSynPending || (IsFinQueued && !IsFinSent) : SendWindow > 0;
 
+    /// <summary>Flushes <see cref="Output"/>, and completes when the stream's queue is empty, however little it held.</summary>
+    public ValueTask<FlushResult> SendAllAsync() => Session.Flush(this, mark: 1, CancellationToken.None);
+
     /// <summary>Half-closes the stream: the peer sees EOF after all flushed data. Reading is unaffected.</summary>
     public void Close() => Session.CloseStream(this);
 

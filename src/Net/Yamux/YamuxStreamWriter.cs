@@ -25,6 +25,9 @@ internal sealed class YamuxStreamWriter(YamuxStream stream, MemoryPool<byte> poo
     /// <summary>Whether a flush is waiting for the queue to drain. Guarded by the session lock.</summary>
     public bool IsWaiting { get; private set; }
 
+    /// <summary>The length of the queue at which the waiting flush completes. Guarded by the session lock.</summary>
+    public int ResumeAt { get; set; }
+
     public override bool CanGetUnflushedBytes => true;
 
     public override long UnflushedBytes => Pending.Length;
@@ -38,7 +41,7 @@ internal sealed class YamuxStreamWriter(YamuxStream stream, MemoryPool<byte> poo
     public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default) =>
         cancellationToken.IsCancellationRequested
             ? ValueTask.FromCanceled<FlushResult>(cancellationToken)
-            : stream.Session.Flush(stream, cancellationToken);
+            : stream.Session.Flush(stream, YamuxSession.QueueMark, cancellationToken);
 
     public override void CancelPendingFlush() => stream.Session.CancelFlush(stream);
 

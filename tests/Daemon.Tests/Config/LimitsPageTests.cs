@@ -100,7 +100,7 @@ public sealed partial class LimitsPageTests
     [InlineData("RPC header", "RpcHeaders.BytesMax")]
     [InlineData("RPC request", "RpcServerSettings.MaxRequestBytes")]
     [InlineData("msgpack nesting", "MsgPackReader.MaxDepth")]
-    [InlineData("RPC replies", "RpcServerSettings.HeldReplyBytesMax")]
+    [InlineData("RPC replies", "ReplyBudget.UnreadBytesMax")]
     [InlineData("gRPC request", "GrpcRouter.RequestBytesMax")]
     [InlineData("Raft entry", "Chunking.EntryMax")]
     [InlineData("Raft command", "Chunking.CommandMax")]

@@ -53,7 +53,11 @@ public sealed class MemoryBudgetTests
     public void Catch_up_reads_between_one_request_and_the_replication_window(long limitMiB, long expectedMiB) =>
         Assert.Equal(expectedMiB * MiB, new MemoryBudget(limitMiB * MiB).RaftCatchUpBytes);
 
-    [Fact]
-    public void Unread_replies_grow_with_the_limit() =>
-        Assert.Equal((24 * MiB, 256 * MiB), (new MemoryBudget(192 * MiB).UnreadReplyBytes, new MemoryBudget(8192 * MiB).UnreadReplyBytes));
+    [Theory]
+    [InlineData(75, 15)]
+    [InlineData(150, 30)]
+    [InlineData(768, 256)]
+    [InlineData(8192, 1024)]
+    public void Replies_grow_with_the_limit(long limitMiB, long expectedMiB) =>
+        Assert.Equal(expectedMiB * MiB, new MemoryBudget(limitMiB * MiB).ReplyBytes);
 }

@@ -9,23 +9,33 @@ namespace Consul.Fast.Net.Tests.Rpc;
 public sealed class ReplyBudgetTests
 {
     private const int MiB = 1 << 20, LargeBytes = 2 * MiB;
-    private const string Large = "Test.Large", Small = "Test.Small";
+    private const string Large = "Test.Large", Medium = "Test.Medium", Small = "Test.Small";
 
     private static readonly byte[] s_large = CreateBytes(new Random(1), LargeBytes);
 
     [Fact]
     public void Parts_shrink_as_the_budget_fills()
     {
-        var budget = new ReplyBudget(20 * MiB, 5 * MiB);
-        ReplyShare greedy = budget.NewShare(), other = budget.NewShare();
-        greedy.Hold(5 * MiB);
-        Assert.Equal((2 * MiB, 32 * MiB), (greedy.GetPartBytes(32 * MiB), other.GetPartBytes(32 * MiB)));
-        greedy.Hold(15 * MiB);
-        Assert.Equal((2 * MiB, ReplyShare.PartMin), (other.GetPartBytes(32 * MiB), other.GetPartBytes(MiB)));
-        greedy.Hold(20 * MiB);
-        Assert.Equal(ReplyShare.PartMin, other.GetPartBytes(32 * MiB));
-        greedy.Release(40 * MiB);
-        Assert.True(greedy.HasCapacity);
+        var budget = new ReplyBudget(40 * MiB);
+        var reply = SplitReply.Create(WriteRows, Enumerable.Repeat(s_large, 8).ToArray());
+        SendShare greedy = budget.CreateCacheShare();
+
+        Assert.Equal(5 * MiB / 2, MeasurePart());
+        Assert.True(greedy.TryHold(40 * MiB));
+        Assert.False(greedy.TryHold(1));
+        Assert.Equal(reply.Length / 16, MeasurePart());
+        budget.Add(10 * MiB);
+        Assert.Equal(SendShare.PartMin, MeasurePart());
+        greedy.ReleaseAll();
+        Assert.Equal(10 * MiB, budget.Held);
+
+        long MeasurePart()
+        {
+            SendShare share = budget.CreateConnectionShare();
+            long part = share.HoldPart(reply);
+            share.Release(part);
+            return part;
+        }
     }
 
     [Fact]
@@ -39,9 +49,10 @@ public sealed class ReplyBudgetTests
             WriteRows(new MsgPackWriter(whole), rows);
 
             var reply = SplitReply.Create(WriteRows, rows);
-            while (!reply.IsWritten) reply.WritePart(joined, 1 + random.Next(whole.WrittenCount / 4));
+            while (reply.Remaining > 0) reply.WritePart(joined, 1 + random.Next(whole.WrittenCount / 4));
 
             Assert.True(whole.WrittenSpan.SequenceEqual(joined.WrittenSpan), $"seed {seed}");
+            Assert.Equal(whole.WrittenSpan.ToArray(), SplitReply.Create(WriteRows, rows).ToArray());
         }
     }
 
@@ -82,6 +93,25 @@ public sealed class ReplyBudgetTests
         }
 
         await Until.True(() => server.Server.Channels == 0 && server.Blocks.Outstanding == 0, "all streams end");
+        await Until.True(() => server.Server.Settings.Replies.Held == 0, "the budget is free");
+    }
+
+    [Theory]
+    [InlineData(Medium, 500)]
+    [InlineData(Large, 1)]
+    public async Task Connection_that_is_not_read_holds_only_its_share(string method, int calls)
+    {
+        await using ServerUnderTest server = CreateServer();
+        (MemoryEnd peer, Task served) = Connect(server);
+        ReplyBudget budget = server.Server.Settings.Replies;
+        for (uint call = 0; call < calls; call++) await CallAsync(new RawPeer(peer), (2 * call) + 1, method);
+        await Until.True(() => server.Metrics[RpcMetricNames.Request] == calls && budget.Held > 0, "every reply has begun");
+
+        Assert.InRange(budget.Held, 1, (2 * MiB) + SendShare.PartMin);
+        Assert.InRange((long)server.Blocks.Outstanding * server.Blocks.MaxBufferSize, 1, 5 * MiB);
+        await peer.DisposeAsync();
+        await served.InTimeAsync();
+        await Until.True(() => budget.Held == 0, "the budget is free");
     }
 
     [Fact]
@@ -118,7 +148,8 @@ public sealed class ReplyBudgetTests
     }
 
     private static ServerUnderTest CreateServer() =>
-        new(new RpcServerSettings { HeldReplyBytesMax = 8 * MiB }, Constant(Large, s_large), Constant(Small, [7]));
+        new(new RpcServerSettings { Replies = new(16 * MiB) },
+            Constant(Large, s_large), Constant(Medium, s_large[..60_000]), Constant(Small, [7]));
 
     private static RpcMethod<RpcNothing, byte[]> Constant(string name, byte[] value) => new(
         name, RpcScheduling.Inline, RpcCodecs.ReadNothing, (_, _) => new(value), static (writer, reply) => writer.WriteBytes(reply.Value));

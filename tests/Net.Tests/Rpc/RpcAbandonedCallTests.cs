@@ -48,7 +48,7 @@ public sealed class RpcAbandonedCallTests
     public async Task Calls_that_wait_for_a_peer_that_never_reads_end_with_the_session()
     {
         _gate.SetResult();
-        await using var server = new ServerUnderTest(new RpcServerSettings { HeldReplyBytesMax = 8 * ReplyBytes }, Counted());
+        await using var server = new ServerUnderTest(new RpcServerSettings { Replies = new(16 * ReplyBytes) }, Counted());
         (MemoryEnd peer, Task served) = await CallAllAsync(server);
         await Until.True(() => _encoded >= Calls && server.Server.InFlight == 0, "the others wait for their turn");
         await EndAsync(peer, served);

@@ -43,10 +43,11 @@ public sealed class RpcOverTcpTests : AsyncDisposableTest
     [Fact]
     public async Task Server_releases_a_reply_that_the_client_abandons()
     {
-        var settings = new RpcPoolSettings { Datacenter = "dc1", MaxResponseBytes = 1 << 20 };
+        var settings = new RpcPoolSettings { Datacenter = "dc1", Replies = new(1 << 20) };
         await using var pool = new RpcPool(new RpcDialer(new TcpDialer(pool: _blocks)), settings, _timers, _logger, _blocks);
         RpcResponse<byte[]> response = await pool.CallAsync(_server.Address, TestMethods.EchoCall, new byte[32 << 20]).InTimeAsync();
-        Assert.EndsWith(RpcErrors.ReplyTooLarge, response.Error, StringComparison.Ordinal);
+        Assert.EndsWith(settings.Replies.ExceededError, response.Error, StringComparison.Ordinal);
+        Assert.Equal((RpcOutcome.Rejected, 0), (response.Outcome, settings.Replies.Held));
         await Until.True(() => _server.UnderTest.Server is { Channels: 0, InFlight: 0 }, "the server ends the stream");
         Assert.Equal(1, _server.Open);
     }

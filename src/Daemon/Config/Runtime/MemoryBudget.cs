@@ -31,7 +31,13 @@ internal sealed record MemoryBudget(long LimitBytes)
     /// <summary>The budget of this process.</summary>
     public static MemoryBudget Process { get; } = new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
 
+    /// <summary>Counts the large replies and responses of this process.</summary>
+    public static ReplyBudget Replies { get; } = new(Process.ReplyBytes);
+
     // Every agent
+
+    /// <summary>The <see cref="ReplyBudget"/>. Decoding needs as much again. A large limit has more to spare.</summary>
+    public long ReplyBytes => Math.Min(Math.Max(Share(5), (LimitBytes - (256 * MiB)) / 2), ReplyBudget.LargestBytes);
 
     public long ExpensiveRequestBytes => Share(16, max: 128 * MiB);
 
@@ -69,6 +75,9 @@ internal sealed record MemoryBudget(long LimitBytes)
     /// <summary>The KV store and its history. Leaves space for a second copy, which a restore or a lagging follower needs.</summary>
     public long KvStoreBytes => 3 * Share(8);
 
+    /// <summary>The old and the new keys during a restore. With more, the rest of the server has no memory to run.</summary>
+    public long RestoreBytes => LimitBytes - Share(8, max: 64 * MiB);
+
     /// <summary>The history that one recursive delete may add, in addition to a full store.</summary>
     public long KvDeletionBytes => Share(4);
 
@@ -82,11 +91,11 @@ internal sealed record MemoryBudget(long LimitBytes)
 
     public long PendingWriteBytes => Share(32, max: 64 * MiB);
 
-    /// <summary>The encoded RPC replies that other agents have not read.</summary>
-    public long UnreadReplyBytes => Share(8, max: 256 * MiB);
-
     /// <summary>The encoded size of the rows that are remembered for conditional reads. The state store shares most of them.</summary>
     public long SentVersionBytes => Share(64, max: 128 * MiB);
+
+    /// <summary>One encoded list that the blocking queries woken by a change share.</summary>
+    public long SharedListBytes => Share(32, max: 128 * MiB);
 
     public long FilteredListBytes => Share(64, max: 16 * MiB);
 

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Text.Json;
 using Consul.Fast.Daemon.Json;
-using Consul.Fast.Net.Buffers;
 
 namespace Consul.Fast.Daemon.Http;
 
@@ -11,7 +10,7 @@ internal static class JsonBody
     [ThreadStatic]
     private static Utf8JsonWriter? _compactWriter;
 
-    public static void Write<T>(PooledBuffer output, bool pretty, T value, Action<Utf8JsonWriter, T> write)
+    public static void Write<T>(IBufferWriter<byte> output, bool pretty, T value, Action<Utf8JsonWriter, T> write)
     {
         if (pretty)
         {

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text.Json;
 using Consul.Fast.Net.Buffers;
 using Consul.Fast.Net.Transport;
@@ -30,13 +31,13 @@ internal static class PayloadWork
         bytes > InlineGzipBytes && (bytes > PoolGzipBytes || !Thread.CurrentThread.IsThreadPoolThread);
 
     /// <summary>
-    /// Writes JSON into an empty buffer unless it turns out too large for the calling thread. The size is known only by writing: a few
+    /// Writes JSON into an empty buffer unless it turns out large. The size is known only by writing: a few
     /// rows can hold megabytes, and indentation multiplies deeply nested values.
     /// </summary>
-    /// <returns>False with the buffer cleared; the caller writes the value again on <see cref="HeavyWorkQueue.Payloads"/>.</returns>
+    /// <returns>False with the buffer cleared; the caller continues with <see cref="WriteLargeJson"/>.</returns>
     public static bool TryWriteJson<T>(PooledBuffer output, bool pretty, T value, Action<Utf8JsonWriter, T> write)
     {
-        output.Limit = HeavyWorkQueue.Payloads.IsCurrent ? int.MaxValue : InlineJsonBytes;
+        output.Limit = InlineJsonBytes;
         try
         {
             JsonBody.Write(output, pretty, value, write);
@@ -51,5 +52,28 @@ internal static class PayloadWork
         {
             output.Limit = int.MaxValue;
         }
+    }
+
+    /// <summary>Writes JSON into an empty buffer, which the share counts. Call it on <see cref="HeavyWorkQueue.Payloads"/>.</summary>
+    /// <returns>Null if the body fits. Otherwise the measured body, with the buffer and the share cleared.</returns>
+    public static SplitReply? WriteLargeJson(PooledBuffer output, SendShare share, Action<IBufferWriter<byte>> write)
+    {
+        output.MayGrow = bytes => bytes <= InlineJsonBytes || share.TryResize(bytes);
+        try
+        {
+            write(output);
+            return null;
+        }
+        catch (BufferLimitException)
+        {
+            output.Clear();
+            share.ReleaseAll();
+        }
+        finally
+        {
+            output.MayGrow = null;
+        }
+
+        return SplitReply.Measure(write);
     }
 }

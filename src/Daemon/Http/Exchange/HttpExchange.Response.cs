@@ -1,13 +1,14 @@
 using System.Buffers;
 using System.IO.Compression;
 using System.IO.Pipelines;
+using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Http.Direct;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Net.Buffers;
-using Consul.Fast.Net.Transport;
+using Consul.Fast.Net.Tasks;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -38,6 +39,9 @@ internal sealed partial class HttpExchange
     /// </summary>
     private const int SharedAtOnceBytes = 256 * 1024;
 
+    /// <summary>A socket usually accepts a body of this size immediately, so the body needs no memory for a slow client.</summary>
+    private const int UncountedBytes = 128 * 1024;
+
     private int _status = StatusCodes.Status200OK;
     private string? _contentType;
     private bool _started;
@@ -46,9 +50,6 @@ internal sealed partial class HttpExchange
     // A body shared with other exchanges; empty if the response is in the exchange's own buffer.
     private ReadOnlyMemory<byte> _shared;
     private bool _isSharedGzip;
-
-    /// <summary>Writes a JSON body that was too large for the handler's thread; null if there is none.</summary>
-    private Action? _deferredJson;
 
     /// <summary>The response's error message, for the log; null if there is none.</summary>
     internal string? ErrorText { get; private set; }
@@ -178,8 +179,14 @@ internal sealed partial class HttpExchange
     /// <summary>Responds 200 with a list as JSON; a long list is written off the connection thread.</summary>
     public async ValueTask JsonListAsync<T>(IReadOnlyList<T> items, Action<Utf8JsonWriter, IReadOnlyList<T>> write)
     {
-        if (items.Count >= PayloadWork.LargeListRows) await HeavyWorkQueue.Payloads.EnterAsync();
-        else if (items.Count >= ConnectionThread.LongList) await ConnectionThread.LeaveAsync();
+        if (items.Count >= PayloadWork.LargeListRows)
+        {
+            SetResponse(StatusCodes.Status200OK, JsonContentType);
+            DeferJson(items, write);
+            return;
+        }
+
+        if (items.Count >= ConnectionThread.LongList) await ConnectionThread.LeaveAsync();
         Json(items, write);
     }
 
@@ -211,14 +218,14 @@ internal sealed partial class HttpExchange
 
     /// <summary>
     /// Starts a 200 response of exactly <paramref name="length"/> bytes and returns the span to write them to. Unless the body is
-    /// compressed, the span is in the connection's buffer. All bytes must be written before the handler returns.
+    /// large or compressed, the span is in the connection's buffer. All bytes must be written before the handler returns.
     /// </summary>
     /// <remarks>Headers cannot be set afterwards.</remarks>
     public Span<byte> BeginBody(int length, string contentType, out IBufferWriter<byte> output)
     {
         SetResponse(StatusCodes.Status200OK, contentType);
         output = _body;
-        if (length < GzipThreshold || !AcceptsGzip)
+        if (length < GzipThreshold || (length <= UncountedBytes && !AcceptsGzip))
         {
             Task started = StartHead(length);
             // Starting the response sends nothing, so it completes synchronously unless it fails.
@@ -256,6 +263,8 @@ internal sealed partial class HttpExchange
         if (_read is not null) MeasureBody();
         if (IsLongRunning && _body.WrittenCount <= GzipBody.SharedMax && Compresses(_body.WrittenCount)) return CompleteSharedGzipAsync();
         if (!_shared.IsEmpty) return CompleteSharedAsync();
+        // The buffer has up to twice the size of the body, and stays until the client has read it.
+        if (_body.WrittenCount > UncountedBytes && !TryRetain(2L * _body.WrittenCount)) return CompleteAsync();
         if (Compresses(_body.WrittenCount)) return CompleteGzipAsync();
         Task started = StartHead(_body.WrittenCount);
         PipeWriter writer = _responseBody.Writer;
@@ -263,16 +272,6 @@ internal sealed partial class HttpExchange
             return CompletePiecesAsync(started, writer, _body.WrittenMemory);
         if (_body.WrittenCount > 0 && !HttpMethods.IsHead(Method)) Copy(_body.WrittenSpan, writer);
         return default;
-    }
-
-    private void DeferJson<T>(T value, Action<Utf8JsonWriter, T> write) => _deferredJson = () => AppendJson(value, write);
-
-    private async ValueTask CompleteDeferredAsync()
-    {
-        await HeavyWorkQueue.Payloads.EnterAsync();
-        _deferredJson!();
-        _deferredJson = null;
-        await CompleteAsync();
     }
 
     private async ValueTask CompleteSharedGzipAsync()
@@ -311,12 +310,18 @@ internal sealed partial class HttpExchange
         {
             if (pieces % PiecesPerTurn == 0) await ConnectionThread.LeaveAsync();
             ReadOnlyMemory<byte> piece = rest[..Math.Min(rest.Length, PieceBytes)];
-            ValueTask<FlushResult> writing = writer.WriteAsync(piece);
-            if (!writing.IsCompleted) EndWork();
-            FlushResult flushed = await writing;
-            if (flushed.IsCompleted || flushed.IsCanceled) return;
+            if (!await WritePieceAsync(writer, piece)) return;
             rest = rest[piece.Length..];
         }
+    }
+
+    /// <returns>False if the client is gone.</returns>
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
+    private async ValueTask<bool> WritePieceAsync(PipeWriter writer, ReadOnlyMemory<byte> piece)
+    {
+        ValueTask<FlushResult> writing = writer.WriteAsync(piece);
+        if (!writing.IsCompleted) EndWork();
+        return await writing is { IsCompleted: false, IsCanceled: false };
     }
 
     private async ValueTask CompleteGzipAsync()
@@ -367,7 +372,7 @@ internal sealed partial class HttpExchange
         _started = false;
         _isStream = false;
         _shared = default;
-        _deferredJson = null;
+        ResetLargeJson();
         ErrorText = null;
     }
 }

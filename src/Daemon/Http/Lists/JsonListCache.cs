@@ -53,9 +53,16 @@ internal sealed class JsonListCache<T>
         }
 
         Entry entry = key is null ? _held.GetValue(items, static rows => new Entry(rows)) : Find(key, items);
-        byte[] body = entry.Text.Ready ?? await MakeAsync(key, entry, entry.Text, RenderAsync);
-        bool isGzip = response.Compresses(body.Length);
-        if (isGzip) body = entry.Gzip.Ready ?? await MakeAsync(key, entry, entry.Gzip, CompressAsync);
+        byte[] body = entry.Text.Ready ?? await MakeAsync(key, entry, entry.Text, response, RenderAsync);
+        if (body.Length == 0)
+        {
+            await response.JsonListAsync(items, _write);
+            return;
+        }
+
+        // Compressing can need twice the size of the body.
+        bool isGzip = response.Compresses(body.Length) && body.Length <= response.Options.Replies.BytesMax / 2;
+        if (isGzip) body = entry.Gzip.Ready ?? await MakeAsync(key, entry, entry.Gzip, response, static (made, _) => CompressAsync(made));
         await response.SharedJsonAsync(body, isGzip);
     }
 
@@ -73,38 +80,64 @@ internal sealed class JsonListCache<T>
     }
 
     /// <summary>Produces the plain or gzip form of an entry, or waits for another request that is producing it.</summary>
-    private async ValueTask<byte[]> MakeAsync(string? key, Entry entry, SharedBytes form, Func<Entry, ValueTask<byte[]>> make)
+    /// <returns>No bytes if they do not fit in the budget. Each request then sends the list in parts.</returns>
+    private async ValueTask<byte[]> MakeAsync(
+        string? key, Entry entry, SharedBytes form, ReadResponse response, Func<Entry, ReadResponse, ValueTask<byte[]>> make)
     {
         if (!form.TryClaim()) return await form.WaitAsync();
         try
         {
-            byte[] bytes = await make(entry);
+            byte[] bytes = await make(entry, response);
+            if (bytes.Length == 0) Remove(key, entry);
             form.Complete(bytes);
-            _memory.Note(bytes.Length + EntryBytes + (entry.Items.Count * IntPtr.Size));
+            if (bytes.Length > 0) _memory.Note(bytes.Length + EntryBytes + (entry.Items.Count * IntPtr.Size));
             return bytes;
         }
         catch (Exception exception)
         {
-            if (key is null) _held.Remove(entry.Items);
-            else _entries.TryRemove(KeyValuePair.Create(key, entry));
+            Remove(key, entry);
             form.Fail(exception);
             throw;
         }
     }
 
-    private async ValueTask<byte[]> RenderAsync(Entry entry)
+    private void Remove(string? key, Entry entry)
     {
-        if (entry.Items.Count >= PayloadWork.LargeListRows) await HeavyWorkQueue.Payloads.EnterAsync();
-        else if (entry.Items.Count >= ConnectionThread.LongList) await ConnectionThread.LeaveAsync();
+        if (key is null) _held.Remove(entry.Items);
+        else _entries.TryRemove(KeyValuePair.Create(key, entry));
+    }
+
+    private async ValueTask<byte[]> RenderAsync(Entry entry, ReadResponse response)
+    {
+        IReadOnlyList<T> items = entry.Items;
+        bool mayBeSmall = items.Count < PayloadWork.LargeListRows;
+        if (mayBeSmall && items.Count >= ConnectionThread.LongList) await ConnectionThread.LeaveAsync();
         var buffer = new PooledBuffer();
         try
         {
-            while (!PayloadWork.TryWriteJson(buffer, pretty: false, entry.Items, _write)) await HeavyWorkQueue.Payloads.EnterAsync();
-            return buffer.WrittenSpan.ToArray();
+            if (mayBeSmall && PayloadWork.TryWriteJson(buffer, pretty: false, items, _write)) return buffer.WrittenSpan.ToArray();
+            await HeavyWorkQueue.Payloads.EnterAsync();
+            return RenderLarge(items, buffer, response);
         }
         finally
         {
             buffer.Clear();
+        }
+    }
+
+    private byte[] RenderLarge(IReadOnlyList<T> items, PooledBuffer buffer, ReadResponse response)
+    {
+        SendShare share = response.Options.Replies.CreateResponseShare();
+        try
+        {
+            SplitReply? split = PayloadWork.WriteLargeJson(buffer, share, output => JsonBody.Write(output, pretty: false, items, _write));
+            // An array of the exact size may fit where a doubling buffer did not.
+            if (!response.CacheShare.TryHold(split?.Length ?? buffer.WrittenCount)) return [];
+            return split?.ToArray() ?? buffer.WrittenSpan.ToArray();
+        }
+        finally
+        {
+            share.ReleaseAll();
         }
     }
 

@@ -32,6 +32,7 @@ internal class BlockingRead<TRequest, TReply>(ReadFetcher<TRequest, TReply> fetc
 
     protected virtual ValueTask RenderAsync(HttpExchange exchange, TRequest request, in RpcResult<TReply> result)
     {
+        exchange.OwnsResult = result.Meta.Origin == ResultOrigin.Remote;
         var response = new ReadResponse(exchange, result.Meta);
         return result.Error is { } error ? response.ErrorAsync(error) : render(response, request, result.Value);
     }

@@ -23,6 +23,9 @@ internal readonly struct ReadResponse(HttpExchange exchange, QueryMeta meta)
 
     public HttpOptions Options => exchange.Options;
 
+    /// <inheritdoc cref="HttpExchange.CacheShare"/>
+    public SendShare CacheShare => exchange.CacheShare;
+
     /// <inheritdoc cref="HttpExchange.IsPretty"/>
     public bool IsPretty => exchange.IsPretty;
 

@@ -1,4 +1,5 @@
-using System.Buffers;
+using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Net.Buffers;
 using Consul.Fast.Net.MsgPack;
 using Consul.Fast.Storage.Records;
 
@@ -16,7 +17,7 @@ internal sealed class SharedListWriter<T>(MsgPackCollections.ItemWriter<T> write
 
     public void Write(MsgPackWriter writer, IReadOnlyList<T> rows)
     {
-        if (rows.Count > 0 && Find(rows) is { } encoded) writer.WriteRaw(encoded.Bytes.Span);
+        if (rows.Count > 0 && Find(rows) is { Bytes: { } bytes }) writer.WriteRaw(bytes);
         else MsgPackCollections.WriteList(writer, Unset.Is(rows) ? null : rows, write);
     }
 
@@ -28,11 +29,28 @@ internal sealed class SharedListWriter<T>(MsgPackCollections.ItemWriter<T> write
         bool isRepeated = _last.TryGetTarget(out IReadOnlyList<T>? last) && AreSame(last, rows);
         _last.SetTarget(rows);
         if (!isRepeated) return null;
-        var output = new ArrayBufferWriter<byte>();
-        MsgPackCollections.WriteList(new MsgPackWriter(output), rows, write);
-        _encoded.SetTarget(encoded = new Encoded(rows, output.WrittenMemory));
+        _encoded.SetTarget(encoded = new Encoded(rows, Encode(rows)));
         return encoded;
     }
 
-    private sealed record Encoded(IReadOnlyList<T> Rows, ReadOnlyMemory<byte> Bytes);
+    private byte[]? Encode(IReadOnlyList<T> rows)
+    {
+        var output = new PooledBuffer { Limit = (int)MemoryBudget.Process.SharedListBytes };
+        try
+        {
+            MsgPackCollections.WriteList(new MsgPackWriter(output), rows, write);
+            return output.WrittenSpan.ToArray();
+        }
+        catch (BufferLimitException)
+        {
+            return null;
+        }
+        finally
+        {
+            output.Clear();
+        }
+    }
+
+    /// <param name="Bytes">Null if the list is too large to share.</param>
+    private sealed record Encoded(IReadOnlyList<T> Rows, byte[]? Bytes);
 }

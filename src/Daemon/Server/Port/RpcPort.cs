@@ -57,7 +57,7 @@ internal sealed class RpcPort : IProtocolHandlers, IAsyncDisposable
         _metrics = metrics;
         _logger = loggers.CreateLogger("agent.server.rpc");
         (Methods, InsecureMethods) = (methods, insecure);
-        var settings = new RpcServerSettings { HeldReplyBytesMax = MemoryBudget.Process.UnreadReplyBytes };
+        var settings = new RpcServerSettings { Replies = MemoryBudget.Replies };
         _server = new RpcServer(Track(methods), settings, timers, _logger, metrics);
         _insecure = new RpcServer(Track(insecure), settings, timers, _logger, metrics);
         _snapshots = new SnapshotExchange(snapshots, timers.Time);

@@ -1,5 +1,7 @@
 using System.IO.Pipelines;
 using System.Net;
+using System.Runtime.CompilerServices;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Net.Rpc;
@@ -17,7 +19,7 @@ internal sealed class RpcChannel
     private readonly RpcMessageReader _reader;
     private readonly RpcCall _call;
     private readonly IPEndPoint _remote;
-    private readonly ReplyShare _replies;
+    private readonly SendShare _replies;
     private ThreadPoolHop? _hop;
     private RpcMethod? _method;
     private byte[]? _unknownName;
@@ -27,7 +29,7 @@ internal sealed class RpcChannel
     private bool _over;
     private bool _reset;
 
-    public RpcChannel(RpcServer server, IRpcStream stream, IPEndPoint remote, ReplyShare replies)
+    public RpcChannel(RpcServer server, IRpcStream stream, IPEndPoint remote, SendShare replies)
     {
         _replies = replies;
         _server = server;
@@ -111,7 +113,7 @@ internal sealed class RpcChannel
                 if (_over || _stream.IsBroken) return;
                 _reader.Release();
                 if (_call.TakeSplitReply() is { } split && !await WritePartsAsync(split).ConfigureAwait(false)) return;
-                FlushResult flushed = await FlushAsync().ConfigureAwait(false);
+                FlushResult flushed = await FlushAsync(_call.TakeHeldBytes()).ConfigureAwait(false);
                 if (flushed.IsCompleted || _call.ClosesStream) return;
             }
         }
@@ -135,22 +137,22 @@ internal sealed class RpcChannel
     /// <summary>Aborts the channel, even during an RPC. Thread safe.</summary>
     public void Abort() => _stream.Reset();
 
-    /// <summary>Writes a reply as fast as the peer reads it, and leaves its last part unflushed. False if the stream ends.</summary>
+    /// <summary>Sends a reply as fast as the peer reads it. Returns false if the stream ends.</summary>
     private async Task<bool> WritePartsAsync(SplitReply reply)
     {
         var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         try
         {
             await _replies.WaitForTurnAsync(ended.Task).ConfigureAwait(false);
-            while (true)
+            while (reply.Remaining > 0)
             {
                 // The encoding must not delay the other streams of the connection's read loop.
                 await (_hop ??= new ThreadPoolHop());
                 if (_stream.IsBroken) return false;
-                reply.WritePart(_output, _replies.GetPartBytes(reply.Length));
-                if (reply.IsWritten) return true;
-                if ((await FlushAsync().ConfigureAwait(false)).IsCompleted) return false;
+                if ((await SendAsync(_replies.HoldPart(reply), reply).ConfigureAwait(false)).IsCompleted) return false;
             }
+
+            return true;
         }
         finally
         {
@@ -158,24 +160,21 @@ internal sealed class RpcChannel
         }
     }
 
-    /// <summary>Flushes the reply. It counts against the reply budget only if the flush has to wait for the peer.</summary>
-    private ValueTask<FlushResult> FlushAsync()
-    {
-        long bytes = _output.UnflushedBytes;
-        ValueTask<FlushResult> flush = _output.FlushAsync();
-        return flush.IsCompleted ? flush : HoldAsync(flush, bytes);
-    }
+    private ValueTask<FlushResult> FlushAsync(long heldBytes) => heldBytes == 0 ? _output.FlushAsync() : SendAsync(heldBytes, split: null);
 
-    private async ValueTask<FlushResult> HoldAsync(ValueTask<FlushResult> flush, long bytes)
+    /// <summary>Sends bytes that count against the connection's share, and releases them once they have left the stream's queue.</summary>
+    /// <param name="split">Supplies the bytes; null if they have been written already.</param>
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
+    private async ValueTask<FlushResult> SendAsync(long heldBytes, SplitReply? split)
     {
-        _replies.Hold(bytes);
         try
         {
-            return await flush.ConfigureAwait(false);
+            split?.WritePart(_output, heldBytes);
+            return await _stream.SendAllAsync().ConfigureAwait(false);
         }
         finally
         {
-            _replies.Release(bytes);
+            _replies.Release(heldBytes);
         }
     }
 
@@ -254,6 +253,7 @@ internal sealed class RpcChannel
     private void End()
     {
         _server.Remove(this);
+        _replies.Release(_call.TakeHeldBytes());
         _reader.Close();
         _input.Complete();
         if (_reset) _stream.Reset();

@@ -22,6 +22,8 @@ internal sealed class RpcClientStream
     private readonly RpcMessageReader _reader;
     private ThreadPoolHop? _hop;
     private RpcPendingCall? _call;
+    private ReceiveLease? _lease;
+    private long _deniedBytes;
     private string? _error;
     private WriteNotices _notices;
     private int _users = 1;
@@ -36,8 +38,10 @@ internal sealed class RpcClientStream
         _stream = stream;
         _input = stream.Input;
         _output = stream.Output;
-        _reader = new RpcMessageReader(_input);
+        _reader = new RpcMessageReader(_input, TryReserve);
     }
+
+    public RpcPoolConnection Connection => _connection;
 
     private RpcPoolSettings Settings => _connection.Pool.Settings;
 
@@ -151,6 +155,7 @@ internal sealed class RpcClientStream
         if (taken)
         {
             GiveBack(keep: false);
+            call.Lease?.Release();
             call.FailWithException(exception);
         }
         else
@@ -163,11 +168,12 @@ internal sealed class RpcClientStream
     private async Task RunAsync()
     {
         string? failure = null;
+        RpcOutcome outcome = RpcOutcome.Broken;
         try
         {
             while (!Volatile.Read(ref _closing))
             {
-                long maxBytes = _hasHeader ? Settings.MaxResponseBytes : RpcHeaders.BytesMax;
+                long maxBytes = _hasHeader ? Settings.Replies.BytesMax : RpcHeaders.BytesMax;
                 RpcReadStatus status = _reader.Read(maxBytes, out ReadOnlyMemory<byte> message);
                 if (status == RpcReadStatus.NeedMore)
                 {
@@ -177,6 +183,8 @@ internal sealed class RpcClientStream
                     continue;
                 }
 
+                // The server has done nothing wrong, and no other would send less.
+                if (status == RpcReadStatus.TooLarge && _hasHeader) outcome = RpcOutcome.Rejected;
                 failure = DescribeUnusable(status);
                 if (failure is not null) break;
                 if (!_hasHeader)
@@ -194,6 +202,10 @@ internal sealed class RpcClientStream
                 if (!TryComplete(message.Span, large)) break;
             }
         }
+        catch (OutOfMemoryException)
+        {
+            (outcome, failure) = (RpcOutcome.Rejected, ReplyBudget.OutOfMemoryError);
+        }
         catch (Exception exception)
         {
             // Connection errors are expected. Anything else is a decoder bug, which must still reach the caller as an error.
@@ -201,14 +213,29 @@ internal sealed class RpcClientStream
             if (!CloseReason.IsLoss(exception)) RpcLog.ClientDefect(_connection.Pool.Logger, _connection.Server.Node, exception);
         }
 
-        End(failure);
+        End(outcome, failure);
+    }
+
+    /// <summary>Counts the array for a reply. An RPC that was sent again has memory reserved already.</summary>
+    private bool TryReserve(long bytes)
+    {
+        if (bytes <= ReplyBudget.SmallMax || !_hasHeader) return true;
+        // The last piece of a reply that fits may extend beyond the budget.
+        bytes = Math.Min(bytes, Settings.Replies.BytesMax);
+        // If the RPC is being cancelled, the stream ends too, and releases whichever lease it has.
+        RpcPendingCall? call = Volatile.Read(ref _call);
+        _lease ??= call?.Lease ?? new ReceiveLease(_connection.Replies);
+        if (_lease.TryGrow(bytes, mayWait: call is null || call.MayResend)) return true;
+        _deniedBytes = bytes;
+        return false;
     }
 
     private string? DescribeUnusable(RpcReadStatus status) => status switch
     {
         RpcReadStatus.Message => null,
         RpcReadStatus.End or RpcReadStatus.Truncated => _stream.Failure ?? RpcErrors.EndOfFile,
-        RpcReadStatus.TooLarge => RpcErrors.ReplyTooLarge,
+        RpcReadStatus.TooLarge => _hasHeader ? Settings.Replies.ExceededError : RpcErrors.ReplyTooLarge,
+        RpcReadStatus.NoMemory => RpcErrors.ReplyTooLarge,
         _ => RpcErrors.UndecodableReply,
     };
 
@@ -218,10 +245,8 @@ internal sealed class RpcClientStream
         RpcPendingCall? call = Interlocked.Exchange(ref _call, null);
         // The RPC was cancelled, or the reply is unsolicited.
         if (call is null) return false;
-        RpcOutcome outcome = RpcOutcome.Success;
-        string? error = null;
-        if (_error is not null) (outcome, error) = (RpcOutcome.Rejected, _error);
-        else if (!TryTakeReply(call, body)) (outcome, error) = (RpcOutcome.Broken, RpcErrors.UndecodableReply);
+        (call.Lease, _lease) = (_lease ?? call.Lease, null);
+        (RpcOutcome outcome, string? error) = _error is null ? TakeReply(call, body) : (RpcOutcome.Rejected, _error);
         _reader.Release();
         if (error is not null && RpcErrors.IsEofLike(error)) _connection.Drop(error);
         bool keep = error is null;
@@ -232,20 +257,25 @@ internal sealed class RpcClientStream
         return keep;
     }
 
-    private bool TryTakeReply(RpcPendingCall call, ReadOnlySpan<byte> body)
+    private (RpcOutcome Outcome, string? Error) TakeReply(RpcPendingCall call, ReadOnlySpan<byte> body)
     {
         try
         {
-            return call.TryTakeReply(body, _notices);
+            if (call.TryTakeReply(body, _notices)) return (RpcOutcome.Success, null);
+        }
+        catch (OutOfMemoryException)
+        {
+            return (RpcOutcome.Rejected, ReplyBudget.OutOfMemoryError);
         }
         catch (Exception exception)
         {
             RpcLog.ClientDefect(_connection.Pool.Logger, _connection.Server.Node, exception);
-            return false;
         }
+
+        return (RpcOutcome.Broken, RpcErrors.UndecodableReply);
     }
 
-    private void End(string? failure)
+    private void End(RpcOutcome outcome, string? failure)
     {
         Volatile.Write(ref _ended, true);
         // A full fence that pairs with the sender, which publishes its RPC before checking the flag.
@@ -254,16 +284,23 @@ internal sealed class RpcClientStream
         // The server would hold the rest of an abandoned reply, and delay the connection's other replies.
         bool abandonsReply = failure is not null && _reader.HasPending;
         _reader.Close();
+        _lease?.Release();
         _input.Complete();
         // A server that replies early does not read the rest of the request, so a pending flush would hang.
         if (abandonsReply || Volatile.Read(ref _flushing)) _stream.Reset();
         else _stream.Close();
         Leave();
         if (call is null) return;
+        if (_deniedBytes > 0)
+        {
+            call.Postpone(_deniedBytes);
+            return;
+        }
+
         string error = failure ?? RpcErrors.EndOfFile;
         if (RpcErrors.IsEofLike(error)) _connection.Drop(error);
         call.IsPlannedStop = _connection.IsCloseAnnounced;
-        call.Finish(RpcOutcome.Broken, RpcErrors.MakingCallPrefix + error, keepStream: false);
+        call.Finish(outcome, RpcErrors.MakingCallPrefix + error, keepStream: false);
     }
 
     private bool TryEnter()

@@ -10,7 +10,9 @@ internal abstract class RpcPendingCall : IThreadPoolWorkItem
 {
     private CancellationTokenRegistration _registration;
     private CancellationTokenRegistration _callerRegistration;
+    private CancellationToken _cancellation;
     private RpcClientStream? _stream;
+    private long _droppedBytes;
     private int _parties;
     private bool _keepsStream;
     private bool _canceled;
@@ -22,12 +24,21 @@ internal abstract class RpcPendingCall : IThreadPoolWorkItem
     /// <inheritdoc cref="RpcResponse{T}.IsPlannedStop"/>
     public bool IsPlannedStop { get; set; }
 
+    /// <inheritdoc cref="RpcMethodCall{TRequest, TReply}.MayResend"/>
+    public abstract bool MayResend { get; }
+
+    /// <summary>The memory of a large reply. It is released after the caller's continuation, which usually consumes the result.</summary>
+    public ReceiveLease? Lease { get; set; }
+
     protected RpcOutcome Outcome { get; private set; }
 
     protected string? Error { get; private set; }
 
     /// <inheritdoc cref="RpcMethodCall{TRequest, TReply}.GetCallerLeft"/>
     protected abstract CancellationToken CallerLeft { get; }
+
+    /// <inheritdoc cref="RpcMethodCall{TRequest, TReply}.PrepareResend"/>
+    public abstract void PrepareResend();
 
     public abstract void WriteRequest(IBufferWriter<byte> output);
 
@@ -47,6 +58,7 @@ internal abstract class RpcPendingCall : IThreadPoolWorkItem
     /// <summary>Registers for cancellation. Only the sender may call this, and only before <see cref="Sent"/>.</summary>
     public void Watch(CancellationToken cancellation)
     {
+        _cancellation = cancellation;
         if (cancellation.CanBeCanceled)
             _registration = cancellation.UnsafeRegister(static call => ((RpcPendingCall)call!).Cancel(), this);
         if (CallerLeft is { CanBeCanceled: true } left)
@@ -61,7 +73,7 @@ internal abstract class RpcPendingCall : IThreadPoolWorkItem
     {
         Outcome = outcome;
         Error = error;
-        Complete();
+        Deliver();
     }
 
     /// <summary>Fails an RPC whose request could not be written, passing the exception to the caller.</summary>
@@ -83,6 +95,14 @@ internal abstract class RpcPendingCall : IThreadPoolWorkItem
     {
         SetResult(outcome, error, keepStream);
         ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+    }
+
+    /// <summary>Like <see cref="Finish"/>, but sends the RPC again once there is memory for its reply.</summary>
+    /// <param name="replyBytes">The memory that the reply was denied.</param>
+    public void Postpone(long replyBytes)
+    {
+        _droppedBytes = replyBytes;
+        Leave();
     }
 
     void IThreadPoolWorkItem.Execute()
@@ -109,8 +129,24 @@ internal abstract class RpcPendingCall : IThreadPoolWorkItem
         _callerRegistration.Dispose();
         (_registration, _callerRegistration) = (default, default);
         _stream!.GiveBack(_keepsStream && !_isHalfClosed);
-        _stream = null;
-        Complete();
+        RpcPoolConnection connection = _stream.Connection;
+        (long droppedBytes, CancellationToken cancellation) = (_droppedBytes, _cancellation);
+        (_stream, _droppedBytes, _cancellation) = (null, 0, default);
+        if (droppedBytes == 0) Deliver();
+        else _ = connection.Pool.ResendAsync(connection, this, droppedBytes, cancellation);
+    }
+
+    private void Deliver()
+    {
+        (ReceiveLease? lease, Lease) = (Lease, null);
+        try
+        {
+            Complete();
+        }
+        finally
+        {
+            lease?.Release();
+        }
     }
 
     private void HalfClose()

@@ -17,9 +17,16 @@ internal sealed class RpcPendingCall<TRequest, TReply>(RpcMethodCall<TRequest, T
     /// <summary>Must be awaited only once.</summary>
     public ValueTask<RpcResponse<TReply>> Task => new(this, _core.Version);
 
+    public override bool MayResend => method.MayResend?.Invoke(_request) == true;
+
     protected override CancellationToken CallerLeft => method.GetCallerLeft?.Invoke(_request) ?? CancellationToken.None;
 
     public void Begin(TRequest request) => _request = request;
+
+    public override void PrepareResend()
+    {
+        if (method.PrepareResend is { } prepare) _request = prepare(_request);
+    }
 
     public override void WriteRequest(IBufferWriter<byte> output) => method.Encode(new MsgPackWriter(output), _request);
 

@@ -18,7 +18,7 @@ public sealed partial class RpcPool
             return new RpcResponse<TReply>(RpcOutcome.NotSent, default!, RpcErrors.InsecureConnectPrefix + dialed.Error);
         await using TcpConnection connection = dialed.Connection;
         RpcResponse<TReply> response = await RpcOneShot
-            .CallAsync(connection, method, request, Settings.MaxResponseBytes, cancellation).ConfigureAwait(false);
+            .CallAsync(connection, method, request, Settings.Replies.BytesMax, cancellation).ConfigureAwait(false);
         return response.Error is null
             ? response
             : new RpcResponse<TReply>(response.Outcome, default!, RpcErrors.InsecureCallPrefix + response.Error);

@@ -60,9 +60,7 @@ public sealed partial class RpcPool : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(method);
         RpcPendingCall<TRequest, TReply> call = method.Rent(request);
         ValueTask<RpcResponse<TReply>> task = call.Task;
-        if (cancellation.IsCancellationRequested)
-            call.NeverSent(RpcOutcome.Canceled, RpcErrors.MakingCallPrefix + RpcErrors.Canceled);
-        else if (!TrySend(server, call, cancellation)) _ = SendLaterAsync(server, call, cancellation);
+        Send(server, call, cancellation);
         return task;
     }
 
@@ -93,6 +91,21 @@ public sealed partial class RpcPool : IAsyncDisposable
     {
         LaneWithCapacity(server, out RpcPoolConnection? connection);
         return connection;
+    }
+
+    /// <summary>Sends a read again, once there is memory for its dropped reply (see <see cref="ReceiveShare"/>).</summary>
+    internal async Task ResendAsync(RpcPoolConnection connection, RpcPendingCall call, long replyBytes, CancellationToken cancellation)
+    {
+        call.Lease = await connection.Replies.ReserveAsync(replyBytes, cancellation).ConfigureAwait(false);
+        call.PrepareResend();
+        Send(connection.Server, call, cancellation);
+    }
+
+    private void Send(RpcServerAddress server, RpcPendingCall call, CancellationToken cancellation)
+    {
+        if (cancellation.IsCancellationRequested)
+            call.NeverSent(RpcOutcome.Canceled, RpcErrors.MakingCallPrefix + RpcErrors.Canceled);
+        else if (!TrySend(server, call, cancellation)) _ = SendLaterAsync(server, call, cancellation);
     }
 
     private bool TrySend(RpcServerAddress server, RpcPendingCall call, CancellationToken cancellation) =>

@@ -29,11 +29,14 @@ internal sealed class RpcPoolConnection
         Server = server;
         _key = key;
         _session = session;
+        Replies = new ReceiveShare(pool.Settings.Replies);
     }
 
     public RpcPool Pool { get; }
 
     public RpcServerAddress Server { get; }
+
+    public ReceiveShare Replies { get; }
 
     /// <summary>Whether further RPCs should use another connection.</summary>
     public bool IsFull => Volatile.Read(ref _calls) >= Pool.Settings.CallsMax;

@@ -28,8 +28,8 @@ public sealed record RpcPoolSettings
     /// </summary>
     public int InlineResponseBytesMax { get; init; } = 16 * 1024;
 
-    /// <summary>Maximum response body size in bytes. A listing of an entire store can be large.</summary>
-    public long MaxResponseBytes { get; init; } = 1024L * 1024 * 1024;
+    /// <summary>Bounds the replies that are being gathered or decoded, and the size of each.</summary>
+    public ReplyBudget Replies { get; init; } = new();
 
     /// <summary>Settings for multiplexed connections.</summary>
     public YamuxSettings Yamux { get; init; } = new();

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Net;
-using Consul.Fast.Net.MsgPack;
 
 namespace Consul.Fast.Net.Rpc;
 
@@ -14,9 +13,10 @@ public sealed class RpcCall
     private readonly IRpcStream _stream;
     private readonly RpcMessageReader _reader;
     private readonly PipeWriter _output;
-    private readonly ReplyShare _replies;
+    private readonly SendShare _replies;
     private ReadOnlyMemory<byte> _encodedName;
     private SplitReply? _split;
+    private long _heldBytes;
     private bool _hasSucceeded;
     private volatile bool _isReplyDue;
 
@@ -25,7 +25,7 @@ public sealed class RpcCall
         RpcMessageReader reader,
         PipeWriter output,
         IPEndPoint remote,
-        ReplyShare replies,
+        SendShare replies,
         CancellationToken cancellation)
     {
         _replies = replies;
@@ -105,9 +105,7 @@ public sealed class RpcCall
     public void Succeed<T>(RpcEncoder<T> encode, T value, WriteNotices notices = default)
     {
         ArgumentNullException.ThrowIfNull(encode);
-        IBufferWriter<byte> output = Succeed(notices);
-        if (!_replies.HasCapacity && SplitReply.Create(encode, value) is { Length: > ReplyShare.PartMin } split) _split = split;
-        else encode(new MsgPackWriter(output), value);
+        _split = ReplyDraft.Write(encode, value, Succeed(notices), _replies, out _heldBytes);
     }
 
     /// <summary>Replies with an error. The stream stays open for the next RPC.</summary>
@@ -157,6 +155,13 @@ public sealed class RpcCall
     {
         (SplitReply? split, _split) = (_split, null);
         return split;
+    }
+
+    /// <summary>Returns the bytes of the reply that count against the connection's share, which the caller must release.</summary>
+    internal long TakeHeldBytes()
+    {
+        (long bytes, _heldBytes) = (_heldBytes, 0);
+        return bytes;
     }
 
     private void BeginReply()

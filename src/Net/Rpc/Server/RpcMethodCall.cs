@@ -38,6 +38,12 @@ public sealed class RpcMethodCall<TRequest, TReply>
     /// </summary>
     public Func<TRequest, CancellationToken>? GetCallerLeft { get; init; }
 
+    /// <summary>Selects the requests that may be sent again if there is no memory for their reply. Null if there are none.</summary>
+    public Func<TRequest, bool>? MayResend { get; init; }
+
+    /// <summary>Returns the request to send again, so that a blocking query does not wait twice. Null to send it unchanged.</summary>
+    public Func<TRequest, TRequest>? PrepareResend { get; init; }
+
     internal RpcName Encoded { get; }
 
     internal RpcPendingCall<TRequest, TReply> Rent(TRequest request)

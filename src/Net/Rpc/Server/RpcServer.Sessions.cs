@@ -51,7 +51,7 @@ public sealed partial class RpcServer
 
     private sealed class Acceptor(RpcServer server, IPEndPoint remote) : IYamuxAcceptor
     {
-        private readonly ReplyShare _replies = server._replies.NewShare();
+        private readonly SendShare _replies = server.Settings.Replies.CreateConnectionShare();
 
         public void OnStream(YamuxStream stream) => _ = server.ServeAsync(new YamuxRpcStream(stream), remote, _replies);
     }

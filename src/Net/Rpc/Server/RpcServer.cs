@@ -15,7 +15,6 @@ public sealed partial class RpcServer : IAsyncDisposable
     private readonly Lock _gate = new();
     private readonly CancellationTokenSource _stopping = new();
     private readonly IMetrics _metrics;
-    private readonly ReplyBudget _replies;
     private readonly TimerWheel _timers;
     private readonly MemoryPool<byte> _blocks;
     private readonly TimeProvider _time;
@@ -41,7 +40,6 @@ public sealed partial class RpcServer : IAsyncDisposable
         registry.Freeze();
         Registry = registry;
         Settings = settings;
-        _replies = new ReplyBudget(settings.HeldReplyBytesMax, settings.HeldReplyBytesMax / 4);
         Logger = logger;
         _metrics = metrics;
         _timers = timers;
@@ -69,10 +67,10 @@ public sealed partial class RpcServer : IAsyncDisposable
         [.. SnapshotChannels().Select(static channel => channel.BlockingCall).OfType<(IPAddress, string)>()];
 
     /// <summary>Serves one stream until it ends. Starts synchronously on the calling thread, but does not block.</summary>
-    internal Task ServeAsync(IRpcStream stream, IPEndPoint remote) => ServeAsync(stream, remote, _replies.NewShare());
+    internal Task ServeAsync(IRpcStream stream, IPEndPoint remote) => ServeAsync(stream, remote, Settings.Replies.CreateConnectionShare());
 
     /// <param name="replies">The reply budget of the stream's connection.</param>
-    private Task ServeAsync(IRpcStream stream, IPEndPoint remote, ReplyShare replies)
+    private Task ServeAsync(IRpcStream stream, IPEndPoint remote, SendShare replies)
     {
         var channel = new RpcChannel(this, stream, remote, replies);
         if (Add(channel)) return channel.RunAsync();

@@ -23,11 +23,8 @@ public sealed record RpcServerSettings
     /// </summary>
     public long MaxRequestBytes { get; init; } = 64L * 1024 * 1024;
 
-    /// <summary>
-    /// Maximum bytes of encoded replies that peers have not yet read; beyond this, large replies are encoded part by part. A single
-    /// connection may use a quarter of the limit.
-    /// </summary>
-    public long HeldReplyBytesMax { get; init; } = 256L * 1024 * 1024;
+    /// <summary>Bounds the encoded replies that have not been sent yet.</summary>
+    public ReplyBudget Replies { get; init; } = new();
 
     /// <summary>Settings for multiplexed connections.</summary>
     public YamuxSettings Yamux { get; init; } = new();

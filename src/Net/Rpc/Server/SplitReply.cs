@@ -1,5 +1,5 @@
 using System.Buffers;
-using Consul.Fast.Net.Buffers;
+using System.Runtime.InteropServices;
 using Consul.Fast.Net.MsgPack;
 
 namespace Consul.Fast.Net.Rpc;
@@ -9,81 +9,66 @@ namespace Consul.Fast.Net.Rpc;
 /// which shares its rows with the state store. An encoder cannot be suspended, so each part runs it again, and keeps only that part's
 /// bytes. Not thread safe.
 /// </summary>
-internal sealed class SplitReply
+public sealed class SplitReply
 {
     private readonly Action<IBufferWriter<byte>> _encode;
     private readonly uint _checksum;
     private long _written;
 
-    private SplitReply(Action<IBufferWriter<byte>> encode)
+    private SplitReply(Action<IBufferWriter<byte>> encode, (long Length, uint Checksum)? measured)
     {
         _encode = encode;
-        (Length, _checksum) = Encode(output: null, count: 0);
+        (Length, _checksum) = measured ?? Encode(output: null, count: 0);
     }
 
     public long Length { get; }
 
-    public bool IsWritten => _written == Length;
+    public long Remaining => Length - _written;
 
     /// <summary>Measures the encoding of an immutable value.</summary>
-    public static SplitReply Create<T>(RpcEncoder<T> encode, T value) => new(output => encode(new MsgPackWriter(output), value));
+    public static SplitReply Measure(Action<IBufferWriter<byte>> encode) => new(encode, measured: null);
 
     /// <summary>Writes the next bytes.</summary>
     /// <exception cref="InvalidOperationException">The encoding has changed, so the output must not be sent.</exception>
     public void WritePart(IBufferWriter<byte> output, long most)
     {
-        long count = Math.Min(most, Length - _written);
+        long count = Math.Min(most, Remaining);
         if (Encode(output, count) != (Length, _checksum)) throw new InvalidOperationException("A reply changed while it was being sent.");
         _written += count;
     }
 
-    private (long Length, uint Checksum) Encode(IBufferWriter<byte>? output, long count)
+    /// <summary>Writes the remaining bytes to an array of exactly their size, and allocates no other.</summary>
+    public byte[] ToArray()
     {
-        using var writer = new RangeWriter(output, _written, _written + count);
-        _encode(writer);
-        return writer.Complete();
+        var output = new ArrayBufferWriter<byte>(checked((int)Remaining));
+        WritePart(output, Remaining);
+        return MemoryMarshal.TryGetArray(output.WrittenMemory, out ArraySegment<byte> whole) ? whole.Array! : output.WrittenSpan.ToArray();
     }
 
-    /// <summary>Passes on one range of the bytes written, and computes the length and the checksum of all.</summary>
-    private sealed class RangeWriter(IBufferWriter<byte>? output, long start, long end) : IBufferWriter<byte>, IDisposable
+    internal static SplitReply Create<T>(RpcEncoder<T> encode, T value, (long Length, uint Checksum)? measured = null) =>
+        new(output => encode(new MsgPackWriter(output), value), measured);
+
+    private (long Length, uint Checksum) Encode(IBufferWriter<byte>? output, long count)
     {
-        private byte[] _buffer = BufferPool.Shared.Rent(32 * 1024);
-        private int _buffered;
-        private long _length;
-        private uint _checksum;
-
-        public void Advance(int count) => _buffered += count;
-
-        public Memory<byte> GetMemory(int sizeHint = 0)
+        var writer = new RangeWriter(output, _written, _written + count);
+        try
         {
-            if (Math.Max(sizeHint, 1) > _buffer.Length - _buffered) Drain();
-            if (sizeHint > _buffer.Length)
-            {
-                byte[] larger = BufferPool.Shared.Rent(sizeHint);
-                BufferPool.Shared.Return(_buffer);
-                _buffer = larger;
-            }
-
-            return _buffer.AsMemory(_buffered);
+            _encode(writer);
+            return writer.Complete();
         }
-
-        public Span<byte> GetSpan(int sizeHint = 0) => GetMemory(sizeHint).Span;
-
-        public (long Length, uint Checksum) Complete()
+        finally
         {
-            Drain();
-            return (_length, _checksum);
+            writer.Reset();
         }
+    }
 
-        public void Dispose() => BufferPool.Shared.Return(_buffer);
-
-        private void Drain()
+    /// <summary>Passes on one range of the bytes written.</summary>
+    private sealed class RangeWriter(IBufferWriter<byte>? output, long start, long end) : MeasuringWriter
+    {
+        protected override void OnPiece(ReadOnlySpan<byte> piece)
         {
-            ReadOnlySpan<byte> bytes = _buffer.AsSpan(0, _buffered);
-            output?.Write(bytes[(int)Math.Clamp(start - _length, 0, _buffered)..(int)Math.Clamp(end - _length, 0, _buffered)]);
-            _checksum = Crc32C.Compute(bytes, _checksum);
-            _length += _buffered;
-            _buffered = 0;
+            piece = piece[(int)Math.Clamp(start - Passed, 0, piece.Length)..(int)Math.Clamp(end - Passed, 0, piece.Length)];
+            if (!piece.IsEmpty) output!.Write(piece);
         }
     }
 }
