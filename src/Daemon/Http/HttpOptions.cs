@@ -23,6 +23,9 @@ internal sealed record HttpOptions
     /// <summary>Null to read all request bodies immediately.</summary>
     public BodyQueue? Bodies { get; init; }
 
+    /// <summary>Bounds the large response bodies.</summary>
+    public ReplyBudget Replies { get; init; } = MemoryBudget.Replies;
+
     public ApiVersion ApiVersion { get; init; } = ApiVersion.V110;
 
     public NodeConfig Node { get; init; } = new();

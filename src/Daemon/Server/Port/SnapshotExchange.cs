@@ -15,6 +15,8 @@ internal sealed class SnapshotExchange(ISnapshots snapshots, TimeProvider time)
 
     private const int CopyBytes = 64 * 1024;
 
+    private const string OutOfMemory = "the leader ran out of memory while restoring the snapshot; give the servers more memory";
+
     private static readonly TimeSpan s_drainTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>Serves one connection. EOF on the connection marks the end of the snapshot.</summary>
@@ -78,9 +80,19 @@ internal sealed class SnapshotExchange(ISnapshots snapshots, TimeProvider time)
 
     private async Task RestoreAsync(TcpConnection connection, SnapshotRequest request, CancellationToken cancellation)
     {
-        RpcResult<IReadOnlyList<string>> restored = FindError(request) is { } rejection
-            ? RpcResult<IReadOnlyList<string>>.Fail(rejection)
-            : await snapshots.RestoreAsync(Query(request, cancellation), connection.Input.AsStream(leaveOpen: true));
+        RpcResult<IReadOnlyList<string>> restored;
+        try
+        {
+            restored = FindError(request) is { } rejection
+                ? RpcResult<IReadOnlyList<string>>.Fail(rejection)
+                : await snapshots.RestoreAsync(Query(request, cancellation), connection.Input.AsStream(leaveOpen: true));
+        }
+        catch (OutOfMemoryException)
+        {
+            // The size of a catalog is known only once it has been loaded. The caller reports and logs the error.
+            restored = RpcResult<IReadOnlyList<string>>.Fail(OutOfMemory);
+        }
+
         await RespondAsync(connection, restored, cancellation);
         if (restored.Error is not null) await DrainAsync(connection, cancellation);
     }

@@ -1,5 +1,6 @@
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Compatibility;
+using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Server.Leader;
@@ -186,6 +187,8 @@ internal sealed class SnapshotService(
         int limit = StateFeature.SupportedLevel;
         try
         {
+            if (await _reads.RunAsync(() => RestoreMemory.Check(state, server.Store.Current, MemoryBudget.Process)) is { } shortage)
+                return RpcResult<int>.Fail(shortage);
             var compatibility = new SnapshotCompatibility();
             Action<object> observe = compatibility.Observe;
             content = await _reads.RunAsync(() => SnapshotLevel.Measure(state, limit, observe + peerings.Observe));
