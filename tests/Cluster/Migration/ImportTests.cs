@@ -66,7 +66,7 @@ public sealed class ImportTests
         await cluster.UntilAsync(() => Task.FromResult(servers.Any(HasState)), "the import");
         (ClusterAgent importer, ClusterAgent failed) = (servers.Single(HasState), servers.First(static server => !HasState(server)));
         await failed.KillAsync();
-        Assert.Equal(3, importer.Server.Consensus.Configuration.Configuration.ListVoterIds().Count());
+        Assert.Equal(3, importer.Server.Consensus.Configuration.Configuration.ListVoterIds().Length);
         Assert.False(await importer.Api.HasLeader());
         await cluster.PutAsync(importer, "later", "1");
 
