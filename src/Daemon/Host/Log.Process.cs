@@ -18,4 +18,9 @@ internal static partial class ProcessLog
 
     [LoggerMessage(5657, LogLevel.Warning, "servers are not tested for production on this platform; run them on Linux: os={System}")]
     public static partial void UntestedPlatform(ILogger logger, string system);
+
+    [LoggerMessage(5658, LogLevel.Warning,
+        "this .NET runtime cannot shut down TLS connections safely, so peers may report an unexpected EOF; use the native binary: "
+        + "runtime={Runtime}")]
+    public static partial void NoTlsShutdown(ILogger logger, Version runtime);
 }

@@ -7,6 +7,7 @@ using Consul.Fast.Daemon.Watch;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Net.Platform;
+using Consul.Fast.Net.Tls;
 using Consul.Fast.Net.Transport;
 using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging;
@@ -24,6 +25,7 @@ internal static class StartupWarnings
     public static void LogForHost(AgentConfig config, ILogger logger)
     {
         DataOwner.WarnOnce(logger.ConfigWarning);
+        if (!TlsShutdown.IsSupported) ProcessLog.NoTlsShutdown(logger, Environment.Version);
         if (!config.Server.Enabled) return;
         OpenFiles.OfProcess.WarnWhenFew(logger);
         if (!CurrentPlatform.IsTestedForServers) ProcessLog.UntestedPlatform(logger, CurrentPlatform.SystemName);

@@ -11,6 +11,9 @@ namespace Consul.Fast.Net.Tests.Tls;
 public sealed class TlsShutdownTests
 {
     [Fact]
+    public void Runtime_has_the_lock() => Assert.True(TlsShutdown.IsSupported);
+
+    [Fact]
     public async Task Error_of_the_TLS_library_is_a_lost_connection()
     {
         await using var stream = new FailingStream();
