@@ -334,8 +334,12 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         return ports;
     }
 
-    private HttpOptions CreateHttpOptions(AgentConfig config) =>
-        HttpSettings.From(config) with { UserToken = () => _tokens.User, Overload = _role.Overload };
+    private HttpOptions CreateHttpOptions(AgentConfig config) => HttpSettings.From(config) with
+    {
+        UserToken = () => _tokens.User,
+        Overload = _role.Overload,
+        KvStoreBytes = () => _role is ServerNode server ? KvStoreSize.Measure(server.Store.Current) : 0,
+    };
 
     /// <summary>
     /// Returns the applied index and the check counts: for the whole datacenter on a server, and for the local checks on a client.

@@ -92,7 +92,7 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
             {
                 await exchange.RejectBodyAsync(StatusCodes.Status413PayloadTooLarge, rejection.Message);
             }
-            catch (BodyQueueTimeoutException rejection)
+            catch (BodyQueueException rejection)
             {
                 await exchange.RejectBodyAsync(StatusCodes.Status429TooManyRequests, rejection.Message);
             }

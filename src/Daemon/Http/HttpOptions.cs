@@ -20,6 +20,14 @@ internal sealed record HttpOptions
     /// <summary>The limit of the <see cref="WatchLimiter"/>.</summary>
     public long MaxWatches { get; init; } = long.MaxValue;
 
+    /// <summary>Whether the <see cref="TlsConnectionLimiter"/> applies to new connections.</summary>
+    public bool LimitsTlsConnections { get; init; }
+
+    public MemoryBudget Memory { get; init; } = MemoryBudget.Process;
+
+    /// <summary>Returns the size of this agent's KV store.</summary>
+    public Func<long> KvStoreBytes { get; init; } = static () => 0;
+
     /// <summary>Null to read all request bodies immediately.</summary>
     public BodyQueue? Bodies { get; init; }
 
@@ -37,6 +45,9 @@ internal sealed record HttpOptions
     public AclConfig Acl { get; init; } = new();
 
     public UiConfig Ui { get; init; } = new();
+
+    /// <summary>The current limit for HTTPS connections. Request bodies that wait may buffer half as much.</summary>
+    public long ConnectionBytes => Memory.GetConnectionBytes(KvStoreBytes());
 
     /// <summary>The local datacenter.</summary>
     public string Datacenter => Node.Datacenter;

@@ -151,6 +151,8 @@ internal sealed class HttpServer : IAsyncDisposable
     {
         int head = HeadMax;
         var server = new KestrelServerOptions { AddServerHeader = false, AllowHostHeaderOverride = true };
+        // A proxy that forwards plain HTTP over HTTP/2 with TLS keeps the request's scheme.
+        server.AllowAlternateSchemes = true;
         // By default, Kestrel accepts only ASCII in response headers and otherwise drops the connection.
         server.ResponseHeaderEncodingSelector = static _ => Encoding.UTF8;
         // By default, it also rejects a request with a header that is not valid UTF-8. Encoding.UTF8 replaces such bytes instead.
@@ -166,6 +168,13 @@ internal sealed class HttpServer : IAsyncDisposable
         server.Limits.RequestHeadersTimeout = _options.Http.ReadHeaderTimeout;
         server.Limits.Http2.MaxStreamsPerConnection = StreamsMax;
         server.Limits.Http2.MaxRequestHeaderFieldSize = head;
+        if (_options.Bodies is { } bodies)
+        {
+            server.Limits.Http2.InitialStreamWindowSize = bodies.StreamWindowBytes;
+            // Streams in the queue must not use up the window of the one that they wait for. Kestrel renews it only when half is read.
+            server.Limits.Http2.InitialConnectionWindowSize = 2 * StreamsMax * bodies.StreamWindowBytes;
+        }
+
         server.ConfigureEndpointDefaults(listeners.Add);
         foreach (HttpListenAddress address in addresses)
         {

@@ -25,16 +25,16 @@ internal static class HttpSettings
         ApiVersion = config.ApiVersion,
         Node = config.Node,
         Limits = config.Limits,
-        MaxWatches = GetMaxWatches(config.Limits, config.Server.Enabled),
+        MaxWatches = UsesMemoryBudget(config.Limits) ? MemoryBudget.Process.GetWatches(config.Server.Enabled) : long.MaxValue,
+        LimitsTlsConnections = UsesMemoryBudget(config.Limits),
         Bodies = BodyQueue.Process,
         Acl = config.Acl,
         Ui = config.Ui,
     };
 
-    /// <summary>An explicit connection limit, which is the same for all addresses, replaces the memory budget's limit.</summary>
-    private static long GetMaxWatches(LimitConfig limits, bool isServer) =>
-        limits.HttpMaxConnectionsPerLoopbackClient > limits.HttpMaxConnectionsPerClient
-            ? MemoryBudget.Process.GetWatches(isServer) : long.MaxValue;
+    /// <summary>An explicit connection limit, which is the same for all addresses, replaces the memory budget's limits.</summary>
+    private static bool UsesMemoryBudget(LimitConfig limits) =>
+        limits.HttpMaxConnectionsPerLoopbackClient > limits.HttpMaxConnectionsPerClient;
 
     private static HttpListenAddress Listener(ListenAddress address, UnixSocketConfig sockets) => address.UnixPath is { } path
         ? new HttpListenAddress { UnixPath = path, Mode = sockets.Mode, User = sockets.User, Group = sockets.Group }

@@ -48,6 +48,11 @@ internal static partial class HttpLog
         + "or set limits.http_max_conns_per_client: from={From} limit={Limit}")]
     public static partial void TooManyWatches(ILogger logger, string from, long limit);
 
+    [LoggerMessage(5221, LogLevel.Warning,
+        "Closing new HTTPS connections after one request, and rejecting their blocking queries, for lack of memory; find the program "
+        + "that leaks connections, give the agent more memory, or set limits.http_max_conns_per_client: limit={LimitMiB}MiB")]
+    public static partial void TooManyTlsConnections(ILogger logger, long limitMiB);
+
     [LoggerMessage(5204, LogLevel.Information, "Stopping HTTP server")]
     public static partial void Stopping(ILogger logger);
 

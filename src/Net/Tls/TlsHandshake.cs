@@ -52,9 +52,11 @@ public sealed class TlsHandshake
     /// </summary>
     public async ValueTask<TlsOutcome> RunAsync(Stream transport, CancellationToken cancellation)
     {
-        SslStream stream = Client is null && PlatformTls.UsesOpenSsl ? new SlicedTlsStream(new(transport)) : new SslStream(transport);
+        SslStream? stream = null;
         try
         {
+            // Throws if a timeout has just closed the transport.
+            stream = Client is null && PlatformTls.UsesOpenSsl ? new SlicedTlsStream(new(transport)) : new SslStream(transport);
             if (_select is not null) await stream.AuthenticateAsServerAsync(SelectAsync, state: null, cancellation);
             else if (Server is not null) await stream.AuthenticateAsServerAsync(Server, cancellation);
             else await stream.AuthenticateAsClientAsync(Client!, cancellation);
@@ -62,7 +64,7 @@ public sealed class TlsHandshake
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {
-            await stream.DisposeAsync();
+            await (stream ?? transport).DisposeAsync();
             return new TlsOutcome(null, null, Text(exception));
         }
     }

@@ -176,7 +176,8 @@ public sealed partial class GoServerParityTests : IAsyncLifetime, IDisposable
         // HttpClient does not send such an authority, so the test writes the frames itself.
         await using Client client = await ConnectAsync(Listener.Https, SslApplicationProtocol.Http2);
 
-        Assert.Equal("<>", await RawHttp2.SendAsync(client.Stream, new(":method", "GET"), new(":authority", ca), new(":path", "/echo")));
+        Assert.Equal("<>", await RawHttp2.SendAsync(
+            client.Stream, new(":scheme", "https"), new(":method", "GET"), new(":authority", ca), new(":path", "/echo")));
     }
 
     [GeneratedRegex(@"HTTP/1\.1 200 OK\r\n.*?\r\n\r\n<(.*?)>", RegexOptions.Singleline)]

@@ -193,15 +193,24 @@ public sealed class HttpsServerTests : IDisposable
     {
         await using HttpTestServer server = await StartAsync(
             static routes => routes.Add("/v1/body", "PUT", static async exchange => await exchange.ReadRawBodyAsync(new BodyLimit(10, "limit"))));
-        SslClientAuthenticationOptions options = Options(null);
-        options.ApplicationProtocols = [SslApplicationProtocol.Http2];
-        await using var stream = new SslStream(new NetworkStream(await server.ConnectAsync(), ownsSocket: true));
-        await stream.AuthenticateAsClientAsync(options);
+        await using SslStream stream = await HandshakeAsync(server, [SslApplicationProtocol.Http2]);
 
         string body = await RawHttp2.SendAsync(
-            stream, new(":method", "PUT"), new(":authority", "localhost"), new(":path", "/v1/body"), new("content-length", "2000000"));
+            stream, new(":scheme", "https"), new(":method", "PUT"), new(":authority", "localhost"), new(":path", "/v1/body"),
+            new("content-length", "2000000"));
 
         Assert.Contains("too large", body, StringComparison.Ordinal);
+    }
+
+    /// <summary>A proxy that forwards plain HTTP over TLS keeps the scheme.</summary>
+    [Fact]
+    public async Task Http2_request_may_have_the_scheme_http()
+    {
+        await using HttpTestServer server = await StartAsync(static _ => { });
+        await using SslStream stream = await HandshakeAsync(server, [SslApplicationProtocol.Http2]);
+
+        Assert.Equal("Consul Agent", await RawHttp2.SendAsync(
+            stream, new(":scheme", "http"), new(":method", "GET"), new(":authority", "localhost"), new(":path", "/")));
     }
 
     private async Task<HttpTestServer> StartAsync(
@@ -221,10 +230,12 @@ public sealed class HttpsServerTests : IDisposable
             Timeout = s_limit,
         };
 
-    private async Task<SslStream> HandshakeAsync(HttpTestServer server)
+    private async Task<SslStream> HandshakeAsync(HttpTestServer server, List<SslApplicationProtocol>? protocols = null)
     {
         var stream = new SslStream(new NetworkStream(await server.ConnectAsync(), ownsSocket: true));
-        await stream.AuthenticateAsClientAsync(Options(null));
+        SslClientAuthenticationOptions options = Options(null);
+        options.ApplicationProtocols = protocols;
+        await stream.AuthenticateAsClientAsync(options);
         return stream;
     }
 

@@ -9,14 +9,16 @@ internal static class RawHttp2
     private const byte Data = 0, Headers = 1, Reset = 3, Settings = 4;
     private const byte EndStream = 1, EndHeaders = 4;
 
+    /// <summary>The preface and empty settings.</summary>
+    public static byte[] Opening { get; } = [.. Http2Connection.Preface, 0, 0, 0, Settings, 0, 0, 0, 0, 0];
+
     /// <summary>Sends a short request head but never a body on a new TLS connection, and returns the response body.</summary>
     public static async Task<string> SendAsync(Stream connection, params HeaderField[] headers)
     {
-        byte[] block = HeaderEncoder.Encode([new HeaderField(":scheme", "https"), .. headers]);
+        byte[] block = HeaderEncoder.Encode([.. headers]);
         bool hasBody = headers.Any(static header => header.Name == "content-length");
-        byte[] settingsFrame = [0, 0, 0, Settings, 0, 0, 0, 0, 0];
         byte[] headersFrame = [0, 0, checked((byte)block.Length), Headers, hasBody ? EndHeaders : (byte)(EndHeaders | EndStream), 0, 0, 0, 1, .. block];
-        await connection.WriteAsync((byte[])[.. Http2Connection.Preface, .. settingsFrame, .. headersFrame]);
+        await connection.WriteAsync((byte[])[.. Opening, .. headersFrame]);
 
         using var deadline = new CancellationTokenSource(Until.Deadline);
         string body = "";

@@ -57,9 +57,13 @@ public sealed class WatchLimitTests
     [InlineData("", true)]
     [InlineData("limits { http_max_conns_per_client = 0 }", false)]
     [InlineData("limits { http_max_conns_per_client = 50 }", false)]
-    public void Explicit_connection_limit_replaces_the_budget(string config, bool isLimited) => Assert.Equal(
-        isLimited ? MemoryBudget.Process.GetWatches(isServer: true) : long.MaxValue,
-        HttpSettings.From(ConfigSetup.Server(config).Config).MaxWatches);
+    public void Explicit_connection_limit_replaces_the_budget(string config, bool isLimited)
+    {
+        HttpOptions options = HttpSettings.From(ConfigSetup.Server(config).Config);
+
+        Assert.Equal(isLimited ? MemoryBudget.Process.GetWatches(isServer: true) : long.MaxValue, options.MaxWatches);
+        Assert.Equal(isLimited, options.LimitsTlsConnections);
+    }
 
     private static byte[] Encode(string query, string header) =>
         Encoding.ASCII.GetBytes($"GET /v1/watch{query} HTTP/1.1\r\nHost: test\r\n{header}\r\n");

@@ -28,6 +28,9 @@ internal sealed record MemoryBudget(long LimitBytes)
 
     private const long MiB = 1 << 20;
 
+    /// <summary>The memory of a small agent that has no data and no connections.</summary>
+    private const long BaseBytes = 20 * MiB;
+
     /// <summary>The budget of this process.</summary>
     public static MemoryBudget Process { get; } = new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
 
@@ -48,6 +51,9 @@ internal sealed record MemoryBudget(long LimitBytes)
 
     /// <summary>The bytes that one HTTP connection receives before a handler reads them.</summary>
     public int ReadAheadBytes => (int)Share(2048, max: MiB);
+
+    /// <summary>The HTTPS connections that are in their handshake, or that serve only one request.</summary>
+    public long TlsHandshakeBytes => Share(8);
 
     public long AgentCacheBytes => Share(8, max: 64 * MiB);
 
@@ -110,6 +116,12 @@ internal sealed record MemoryBudget(long LimitBytes)
 
     /// <summary>Exceeds <see cref="GetWatches"/>, so that a program that leaks them leaves connections for other requests.</summary>
     public long GetLoopbackConnections(bool isServer) => Math.Min(GetWatches(isServer) + (Share(64) / IdleConnectionBytes), 10_000);
+
+    /// <summary>
+    /// Returns the memory for HTTPS connections, which is all that the KV store leaves. It can be that much because a third of their
+    /// memory is outside the heap, in the quarter of a container that the limit omits.
+    /// </summary>
+    public long GetConnectionBytes(long kvStoreBytes) => Math.Max(LimitBytes - BaseBytes - kvStoreBytes, Share(4));
 
     private long Share(int divisor, long max = long.MaxValue) => Math.Min(LimitBytes / divisor, max);
 }

@@ -33,6 +33,9 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
     /// <summary>The timeout for sending the TLS close_notify alert to a client that is not reading.</summary>
     private static readonly TimeSpan CloseLimit = TimeSpan.FromSeconds(5);
 
+    /// <summary>How long a temporary connection may keep other connections waiting without sending a request.</summary>
+    private static readonly TimeSpan TemporaryIdleLimit = TimeSpan.FromSeconds(2);
+
     private static readonly PinnedBlockPool s_records = new(RecordBytes, retainedMax: 256);
 
     private static readonly PipeOptions s_input = new(
@@ -46,6 +49,7 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
     private readonly Pipe _input = new(s_input);
     private NetworkStream? _encrypted;
     private SslStream? _stream;
+    private TlsConnectionLimiter.Permit? _permit;
     private Task _receiving = Task.CompletedTask;
 
     public HttpsConnection(Socket socket)
@@ -53,6 +57,7 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
     {
         LocalEndPoint = socket.LocalEndPoint;
         ConnectionClosed = _closed.Token;
+        Features.Set(this);
         Features.Set<ITlsConnectionFeature>(this);
         Features.Set<ITlsApplicationProtocolFeature>(this);
         Features.Set<IMemoryPoolFeature>(this);
@@ -62,6 +67,9 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
 
     /// <summary>Whether the handshake has selected HTTP/2, which only Kestrel serves.</summary>
     public bool IsHttp2 { get; private set; }
+
+    /// <summary>Whether the <see cref="TlsConnectionLimiter"/> allows only one request, which Kestrel serves.</summary>
+    public bool IsTemporary => _permit is { IsTemporary: true };
 
     public override CancellationToken ConnectionClosed { get; set; }
 
@@ -90,28 +98,34 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
     /// Performs the TLS handshake. Returns null on success; otherwise the error, which is empty if the client simply disconnected.
     /// </summary>
     /// <param name="limit">The timeout of the handshake, and then of the HTTP/2 preface; zero means no limit.</param>
-    public async Task<string?> OpenAsync(TlsHandshake handshake, TimeSpan limit)
+    public async Task<string?> OpenAsync(TlsHandshake handshake, TlsConnectionLimiter limiter, TimeSpan limit)
     {
-        if (limit > TimeSpan.Zero)
-        {
-            _deadline.CancelAfter(limit);
-            _deadline.Token.UnsafeRegister(static state => ((HttpsConnection)state!).Abort(), this);
-        }
-
+        _deadline.Token.UnsafeRegister(static state => ((HttpsConnection)state!).Abort(), this);
+        if (limit > TimeSpan.Zero) _deadline.CancelAfter(limit);
         // Wait on the poller: an operation that waits on the socket itself registers it with the runtime's event loop permanently.
         if (Poller is not null) await WaitAsync(_encrypted!);
         if (await PlainClient.MeetAsync(Socket, _deadline.Token) is { } rejection) return rejection;
+        // Only now, so that a client that sends nothing holds no slot.
+        if (!await TryEnterAsync(limiter)) return TlsConnectionLimiter.Rejection;
         TlsOutcome outcome = await handshake.RunAsync(_encrypted!, CancellationToken.None);
         if (outcome.Stream is null) return _deadline.IsCancellationRequested ? TlsHandshake.TimedOut : outcome.Failure;
         _stream = outcome.Stream;
         IsHttp2 = outcome.Info!.Alpn == "h2";
+        _permit?.NoteHandshake(IsHttp2);
         // Kestrel would wait for the preface as long as for a request on an idle connection.
-        _deadline.CancelAfter(IsHttp2 && limit > TimeSpan.Zero ? limit : Timeout.InfiniteTimeSpan);
+        _deadline.CancelAfter(IsTemporary ? TemporaryIdleLimit : IsHttp2 && limit > TimeSpan.Zero ? limit : Timeout.InfiniteTimeSpan);
         if (IsHttp2 && outcome.Info.Protocol < SslProtocols.Tls12) return "tls: HTTP/2 needs TLS 1.2 or later";
         ((ITlsConnectionFeature)this).ClientCertificate = outcome.Info.PeerCertificate;
         if (_encrypted is PolledStream polled) polled.CompletesOnThreadPool = false;
         _receiving = ReceiveAsync(_stream, _input.Writer);
         return null;
+    }
+
+    /// <summary>Announces the close before the response, so that the client does not send its next request into it.</summary>
+    public void CloseAfterRequest()
+    {
+        _deadline.CancelAfter(Timeout.InfiniteTimeSpan);
+        Features.GetRequiredFeature<IConnectionLifetimeNotificationFeature>().RequestClose();
     }
 
     public override (IRequestSource Source, ResponseWriter Output) OpenDirect(SocketPoller poller)
@@ -138,6 +152,7 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
         Abort();
         await _receiving;
         if (_stream is not null) await _stream.DisposeAsync();
+        _permit?.Release();
         _deadline.Dispose();
         await base.DisposeAsync();
     }
@@ -151,6 +166,20 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
         Features.Set(http1);
         Features.Set(transport.Rejections);
         return transport;
+    }
+
+    /// <summary>Returns false if the connection is aborted while it waits.</summary>
+    private async Task<bool> TryEnterAsync(TlsConnectionLimiter limiter)
+    {
+        try
+        {
+            _permit = await limiter.EnterAsync(_closed.Token);
+            return true;
+        }
+        catch (OperationCanceledException)
+        {
+            return false;
+        }
     }
 
     private async Task SendCloseNotifyAsync(SslStream stream)
@@ -170,7 +199,7 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
     private async Task ReceiveAsync(SslStream stream, PipeWriter input)
     {
         Exception? failure = null;
-        int prefaceLeft = IsHttp2 ? Http2PrefaceLength : 0;
+        int prefaceLeft = IsHttp2 && !IsTemporary ? Http2PrefaceLength : 0;
         try
         {
             while (true)
@@ -179,6 +208,7 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
                 int count = await stream.ReadAsync(input.GetMemory());
                 if (count == 0) break;
                 if (prefaceLeft > 0 && (prefaceLeft -= count) <= 0) _deadline.CancelAfter(Timeout.InfiniteTimeSpan);
+                if (count >= PinnedBlockPool.SmallBlock) _permit?.NoteLargeRecord();
                 input.Advance(count);
                 FlushResult flushed = await input.FlushAsync();
                 if (flushed.IsCompleted || flushed.IsCanceled) break;

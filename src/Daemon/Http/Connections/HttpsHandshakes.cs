@@ -18,7 +18,7 @@ internal sealed class HttpsHandshakes(TlsContext tls, TimeSpan limit, ILogger lo
 
     /// <summary>Returns true if the connection is ready for HTTP.</summary>
     /// <param name="isAdmitted">False for a client over the connection limit, whose failures are not logged.</param>
-    public async Task<bool> RunAsync(HttpsConnection connection, SocketPoller? poller, bool isAdmitted)
+    public async Task<bool> RunAsync(HttpsConnection connection, TlsConnectionLimiter limiter, SocketPoller? poller, bool isAdmitted)
     {
         lock (_inFlight)
         {
@@ -31,7 +31,8 @@ internal sealed class HttpsHandshakes(TlsContext tls, TimeSpan limit, ILogger lo
         {
             // A reload may remove the certificate while the port is open.
             string? failure = tls.HasCertificate
-                ? await connection.OpenAsync(tls.ForHttps(), isAdmitted ? limit : RejectionTimeout) : "tls: no certificate is configured";
+                ? await connection.OpenAsync(tls.ForHttps(), limiter, isAdmitted ? limit : RejectionTimeout)
+                : "tls: no certificate is configured";
             if (failure is { Length: > 0 } && isAdmitted && !_isStopped)
                 HttpLog.HandshakeFailed(logger, connection.RemoteEndPoint, failure);
             return failure is null;

@@ -17,9 +17,6 @@ internal sealed class WatchLimiter(ILogger logger, IMetrics metrics)
     public const string Rejection = "too many blocking queries and streams for this agent's memory; close those that are unused, "
         + "give the agent more memory, or set limits.http_max_conns_per_client to replace this limit";
 
-    /// <summary>The buffers of a TLS connection need about twice the memory of a watch.</summary>
-    private const int OwnTlsConnectionWeight = 3;
-
     /// <summary>Groups without watches are retained up to this number, so that a client's next query allocates nothing.</summary>
     private const int GroupsRetained = 1024;
 
@@ -30,15 +27,15 @@ internal sealed class WatchLimiter(ILogger logger, IMetrics metrics)
     /// <summary>The number of groups that may be added before those without watches are removed.</summary>
     private int _addsUntilCleanup = GroupsRetained;
 
-    /// <summary>Counts a watch until its permit is released, or returns false if it exceeds the limit in the exchange's options.</summary>
+    /// <summary>Counts a watch until its permit is released, or returns false if it or its connection does not fit the memory.</summary>
     public bool TryEnter(HttpExchange exchange, out Permit permit)
     {
-        int weight = exchange.HasOwnTlsConnection ? OwnTlsConnectionWeight : 1;
-        permit = new Permit(EnterGroup(exchange), weight);
-        if (Interlocked.Add(ref _total, weight) <= exchange.Options.MaxWatches) return true;
+        permit = new Permit(EnterGroup(exchange));
+        bool fits = Interlocked.Increment(ref _total) <= exchange.Options.MaxWatches;
+        if (fits && !exchange.HasTemporaryConnection) return true;
         permit.Release();
         metrics.IncrCounter(LoadMetrics.WatchesRejected);
-        if (_rejections.ShouldLog()) HttpLog.TooManyWatches(logger, exchange.RemoteEndPoint, exchange.Options.MaxWatches);
+        if (!fits && _rejections.ShouldLog()) HttpLog.TooManyWatches(logger, exchange.RemoteEndPoint, exchange.Options.MaxWatches);
         return false;
     }
 
@@ -83,14 +80,14 @@ internal sealed class WatchLimiter(ILogger logger, IMetrics metrics)
     }
 
     /// <summary>One watch's part of the limit; the default value holds nothing. Only one copy may be released.</summary>
-    internal struct Permit(Group group, int weight)
+    internal struct Permit(Group group)
     {
         public readonly bool IsHeld => group is not null;
 
         public void Release()
         {
             if (!IsHeld) return;
-            Interlocked.Add(ref group.Limiter._total, -weight);
+            Interlocked.Decrement(ref group.Limiter._total);
             group.Add(-1);
             this = default;
         }

@@ -21,6 +21,7 @@ internal sealed class DirectServer(
 
     private readonly HashSet<DirectSession> _sessions = [];
     private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TlsConnectionLimiter _tlsLimiter = new(application, logger, TimeProvider.System);
     private SocketPoller[] _pollers = [];
     private uint _nextPoller;
     private bool _isStopping;
@@ -43,7 +44,7 @@ internal sealed class DirectServer(
             {
                 bool isHttp2 = connection is HttpsConnection { IsHttp2: true };
                 if (!isHttp2) connection.StartDeadline(application.Options.Http);
-                bool needsKestrel = _pollers.Length == 0 || isHttp2;
+                bool needsKestrel = _pollers.Length == 0 || isHttp2 || connection is HttpsConnection { IsTemporary: true };
                 if (!needsKestrel && (session = TryAdd(connection)) is not null && !await session.RespondToAllAsync())
                     (needsKestrel, connection.Unread) = (true, session.Unread.ToArray());
                 else if (session is not null) await session.StreamAsync();
@@ -80,11 +81,11 @@ internal sealed class DirectServer(
         foreach (SocketPoller poller in _pollers) poller.Dispose();
     }
 
-    /// <summary>Applies the connection limit and performs the TLS handshake. Returns false if the connection must be closed.</summary>
+    /// <summary>Applies the connection limits and performs the TLS handshake. Returns false if the connection must be closed.</summary>
     private async ValueTask<bool> AdmitAsync(ClientConnection connection)
     {
         bool isAdmitted = connection.TryEnter(limiter);
-        if (connection is HttpsConnection https && !await handshakes.RunAsync(https, PickPoller(), isAdmitted)) return false;
+        if (connection is HttpsConnection https && !await handshakes.RunAsync(https, _tlsLimiter, PickPoller(), isAdmitted)) return false;
         if (!isAdmitted) await HttpConnectionLimiter.RejectAsync(connection);
         return isAdmitted;
     }

@@ -95,9 +95,10 @@ internal sealed partial class HttpExchange
 
     private BodyTooLargeException TooLarge(BodyLimit limit) => new(limit.FormatError(ContentLength));
 
-    /// <summary>An HTTP/2 stream must not wait, because its unread data would use up the window of the streams that it waits for.</summary>
-    private bool MustQueueBody(long bytes) =>
-        _options.Bodies?.IsLarge(bytes) == true && _bodyPermit is null && !HttpProtocol.IsHttp2(_request.Protocol);
+    private bool MustQueueBody(long bytes) => _options.Bodies?.IsLarge(bytes) == true && _bodyPermit is null;
+
+    private Task<BodyQueue.Permit> QueueBodyAsync(long bytes) =>
+        _options.Bodies!.EnterAsync(bytes, HttpProtocol.IsHttp2(_request.Protocol), _options.ConnectionBytes / 2, ConnectionLost);
 
     private async ValueTask<ReadOnlyMemory<byte>> WaitForBodyAsync(PipeReader reader, int length)
     {
@@ -114,8 +115,7 @@ internal sealed partial class HttpExchange
         {
             while (true)
             {
-                if (MustQueueBody(ContentLength ?? gathered.WrittenCount))
-                    _bodyPermit = await _options.Bodies!.EnterAsync(ContentLength ?? limit.Bytes, ConnectionLost);
+                if (MustQueueBody(ContentLength ?? gathered.WrittenCount)) _bodyPermit = await QueueBodyAsync(ContentLength ?? limit.Bytes);
                 ReadResult part = await reader.ReadAsync();
                 bool fits = gathered.WrittenCount + part.Buffer.Length <= limit.Bytes;
                 if (fits)

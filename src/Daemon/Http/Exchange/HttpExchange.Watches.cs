@@ -6,19 +6,20 @@ namespace Consul.Fast.Daemon.Http;
 internal sealed partial class HttpExchange
 {
     private WatchLimiter _watches = null!;
+    private HttpsConnection? _temporaryConnection;
     private WatchLimiter.Permit _watchPermit;
 
     internal WatchLimiter Watches => _watches;
 
     internal bool IsBlockingQuery => _query.Count > 0 && (_query.Has("index") || _query.Has("hash")) && HttpMethods.IsGet(Method);
 
-    internal bool HasOwnTlsConnection => _request.Scheme == Uri.UriSchemeHttps && !HttpProtocol.IsHttp2(_request.Protocol);
+    internal bool HasTemporaryConnection => _temporaryConnection is not null;
 
     /// <summary>Counts this request as a watch until it ends. Returns false if an error response has been set.</summary>
     internal bool TryBeginWatch()
     {
         if (_watchPermit.IsHeld || _watches.TryEnter(this, out _watchPermit)) return true;
-        Text(StatusCodes.Status429TooManyRequests, WatchLimiter.Rejection);
+        Text(StatusCodes.Status429TooManyRequests, HasTemporaryConnection ? TlsConnectionLimiter.Rejection : WatchLimiter.Rejection);
         Headers.RetryAfter = RetryAfterSeconds;
         // A program that leaks watches also leaks their connections, which would lock out the other programs of its host.
         if (!HttpProtocol.IsHttp2(_request.Protocol)) Headers.Connection = "close";

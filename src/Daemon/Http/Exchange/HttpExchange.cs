@@ -170,8 +170,10 @@ internal sealed partial class HttpExchange
             _responseBody = features.Get<IHttpResponseBodyFeature>()!;
             _rejections = features.Get<RejectionWriter>();
             _http1 = features.Get<Http1Reader>();
+            _temporaryConnection = features.Get<HttpsConnection>() is { IsTemporary: true } connection ? connection : null;
         }
 
+        _temporaryConnection?.CloseAfterRequest();
         _http1?.BeginRequest(_request.Headers);
         if (_rejections is not null) _rejections.IsResponding = true;
         (_options, _watches) = (options, watches);
