@@ -29,7 +29,8 @@ internal sealed class Api : IDisposable
     }
 
     /// <summary>Takes ownership of a client that has a base address.</summary>
-    public Api(HttpClient http) => (_http, _root) = (http, http.BaseAddress!.GetLeftPart(UriPartial.Authority));
+    public Api(HttpClient http) =>
+        (_http, _root, _version) = (http, http.BaseAddress!.GetLeftPart(UriPartial.Authority), http.DefaultRequestVersion);
 
     public Task<AgentResponse> Get(string path) => Send(HttpMethod.Get, path);
 

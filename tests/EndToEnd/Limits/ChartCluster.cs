@@ -1,4 +1,7 @@
+using System.Collections.Concurrent;
 using System.Globalization;
+using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
 using System.Text.RegularExpressions;
 using Consul.Fast.Tests.Harness;
 
@@ -17,7 +20,18 @@ internal sealed class ChartCluster : IDisposable
         """-hcl=autopilot { cleanup_dead_servers = false } performance { raft_multiplier = 3 rpc_hold_timeout = "30s" }""";
 
     private readonly ClosedCluster _files = new();
-    private readonly List<Agent> _all = [];
+    private readonly ConcurrentDictionary<Agent, ChartAgent> _all = [];
+    private readonly X509Certificate2 _caller;
+    private readonly SslStreamCertificateContext _callerContext;
+    private readonly Lock _sampleLock = new();
+    private readonly Timer _sampling;
+
+    public ChartCluster()
+    {
+        _caller = _files.Ca.Client();
+        _callerContext = SslStreamCertificateContext.Create(_caller, null, offline: true);
+        _sampling = new Timer(_ => SampleMemory(), null, dueTime: 0, period: 50);
+    }
 
     public List<Agent> Servers { get; } = [];
 
@@ -33,9 +47,40 @@ internal sealed class ChartCluster : IDisposable
         }
 
         foreach (Agent server in Servers) await server.WaitForLeader();
-        await File.WriteAllTextAsync(_files.IntroFile("c1"), _files.Issuer.GetToken("c1"));
-        Client = Launch("c1", ClientHeapMiB, _files.ClientFlags("c1", Servers[0].ServerPort));
-        await ClosedCluster.WritesAsync(Client.Api, Client.Output);
+        Client = await AddClientAsync("c1", ClientHeapMiB);
+    }
+
+    public async Task<Agent> AddClientAsync(string node, int heapMiB)
+    {
+        await File.WriteAllTextAsync(_files.IntroFile(node), _files.Issuer.GetToken(node));
+        Agent client = Launch(node, heapMiB, _files.ClientFlags(node, Servers[0].ServerPort));
+        await ClosedCluster.WritesAsync(client.Api, client.Output);
+        return client;
+    }
+
+    /// <summary>Runs <paramref name="count"/> programs. Each opens its own connection with a small request, and is then started.</summary>
+    /// <param name="meanwhile">Runs when all have started.</param>
+    /// <returns>Their results. The connections stay open until all have one.</returns>
+    public async Task<T[]> RunProgramsAsync<T>(Agent agent, ApiProtocol protocol, int count, Func<Api, Task<T>> start, Func<Task> meanwhile)
+    {
+        Api[] programs = [.. Enumerable.Range(0, count).Select(_ => _all[agent].Connect(protocol, _callerContext))];
+        try
+        {
+            List<Task<T>> results = [];
+            foreach (Api[] batch in programs.Chunk(8))
+            {
+                AgentResponse[] opened = await Task.WhenAll(batch.Select(static program => program.Get("/v1/status/leader")));
+                Assert.All(opened, static response => response.Expect(200));
+                results.AddRange(batch.Select(start));
+            }
+
+            await meanwhile();
+            return await Task.WhenAll(results);
+        }
+        finally
+        {
+            foreach (Api program in programs) program.Dispose();
+        }
     }
 
     public async Task<Agent> FindLeaderAsync() => await Cluster.LeaderAsync(Client, Servers) ?? throw new InvalidOperationException("No leader.");
@@ -62,20 +107,26 @@ internal sealed class ChartCluster : IDisposable
         }
     }
 
-    /// <summary>An agent can survive a failed allocation, but it then has failed a request, a snapshot or a transfer.</summary>
+    /// <summary>
+    /// An agent can survive a failed allocation, but it then has failed a request, a snapshot or a transfer. A container would kill an
+    /// agent for its private memory, which includes the TLS buffers outside the heap.
+    /// </summary>
     public async Task AssertNoAgentRanOutOfMemoryAsync()
     {
-        foreach (Agent agent in _all)
+        foreach ((Agent agent, ChartAgent container) in _all)
         {
             string log = agent.Output.Text;
             Assert.False(Regex.IsMatch(log, "Insufficient memory|OutOfMemory|out of memory|[Nn]ot enough memory"), log);
             (await agent.Api.Get("/v1/status/leader")).Expect(200);
+            container.AssertFitsItsContainer();
         }
     }
 
     public void Dispose()
     {
-        _all.ForEach(static agent => agent.Dispose());
+        _sampling.Dispose();
+        foreach (Agent agent in _all.Keys) agent.Dispose();
+        _caller.Dispose();
         _files.Dispose();
     }
 
@@ -83,15 +134,29 @@ internal sealed class ChartCluster : IDisposable
         ? ulong.Parse(self.Json.GetProperty("Stats").GetProperty("raft").GetProperty("applied_index").GetString()!, CultureInfo.InvariantCulture)
         : 0;
 
+    private void SampleMemory()
+    {
+        lock (_sampleLock)
+        {
+            foreach (ChartAgent agent in _all.Values) agent.SampleMemory();
+        }
+    }
+
     private Agent Launch(string node, int heapMiB, string[] flags)
     {
-        _all.Add(Agent.Launch(new AgentOptions
+        int httpsPort = Ports.Free();
+        var agent = Agent.Launch(new AgentOptions
         {
             NodeName = node,
             Server = false,
             Environment = HeapLimit.Variables(heapMiB),
-            Flags = [$"-node={node}", "-bind=127.0.0.1", "-client=127.0.0.1", "-data-dir=data", AgentOptions.RelaxedGossipFlag, RelaxedServers, .. flags],
-        }));
-        return _all[^1];
+            Flags =
+            [
+                $"-node={node}", "-bind=127.0.0.1", "-client=127.0.0.1", "-data-dir=data", $"-https-port={httpsPort}",
+                AgentOptions.RelaxedGossipFlag, RelaxedServers, .. flags,
+            ],
+        });
+        _all[agent] = new ChartAgent(agent, httpsPort, heapMiB);
+        return agent;
     }
 }

@@ -1,5 +1,3 @@
-using System.Net.Sockets;
-using System.Text;
 using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
@@ -9,7 +7,7 @@ namespace Consul.Fast.EndToEnd.Tests;
 public sealed class ChartLimitTests : IDisposable
 {
     private const string Token = ChartCluster.Token;
-    private const int Services = 300, ServerWatches = 4000, ClientWatches = 1200;
+    private const int Services = 300;
 
     /// <summary>The files take 51 of the KV store's 56 MiB.</summary>
     private const int Files = 2600, FileBytes = 20_000;
@@ -20,9 +18,11 @@ public sealed class ChartLimitTests : IDisposable
 
     public void Dispose() => _cluster.Dispose();
 
+    /// <summary>Three consecutive seeds run each load over each protocol.</summary>
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
+    [InlineData(3)]
     public async Task Mixed_load_is_served(int seed)
     {
         var random = new Random(seed);
@@ -34,12 +34,23 @@ public sealed class ChartLimitTests : IDisposable
             (await Api.Put($"/v1/catalog/register?{Token}", service)).Expect(200);
         }
 
+        ApiProtocol PickProtocol(int load) => (ApiProtocol)((seed + load) % 3);
+        Agent PickServer() => _cluster.Servers[random.Next(3)];
+        Func<Task>[] background =
+        [
+            () => WriteFilesAsync(random, Files / 10),
+            () => WriteTogetherAsync(_cluster.Client, ApiProtocol.Http, random),
+        ];
+        Task RunBackgroundAsync() => background[random.Next(background.Length)]();
         Func<Task>[] steps =
         [
             () => WriteFilesAsync(random, Files / 3),
             () => RunTransactionsAsync(random),
-            () => WatchAsync(_cluster.Servers[random.Next(3)], ServerWatches, meanwhile: () => WriteFilesAsync(random, Files / 10)),
-            () => WatchAsync(_cluster.Client, ClientWatches, meanwhile: ReadCachedAsync),
+            () => WatchServerAsync(PickServer(), PickProtocol(0), meanwhile: RunBackgroundAsync),
+            () => WatchClientAsync(PickProtocol(1), meanwhile: ReadCachedAsync),
+            () => WriteTogetherAsync(PickServer(), PickProtocol(2), random),
+            () => WriteTogetherAsync(_cluster.Client, PickProtocol(0), random),
+            () => LeaveConnectionsIdleAsync(PickServer(), PickProtocol(1), meanwhile: RunBackgroundAsync),
             ReadCachedAsync,
             async () => await RestartAsync(await _cluster.FindFollowerAsync(), meanwhile: () => RewriteLargeValueAsync(random)),
             async () => await RestartAsync(await _cluster.FindLeaderAsync(), meanwhile: static () => Task.CompletedTask),
@@ -50,6 +61,28 @@ public sealed class ChartLimitTests : IDisposable
             await step();
             await _cluster.AssertNoAgentRanOutOfMemoryAsync();
         }
+    }
+
+    [Fact]
+    public async Task Server_with_a_small_store_serves_2000_watchers_with_their_own_http2_connections()
+    {
+        await _cluster.StartAsync();
+
+        await WatchAsync(await _cluster.FindLeaderAsync(), ApiProtocol.Http2, 3000, servedMin: 2000, static () => Task.CompletedTask);
+
+        await _cluster.AssertNoAgentRanOutOfMemoryAsync();
+    }
+
+    [Fact]
+    public async Task Idle_https_connections_fit_a_container_of_48_MiB()
+    {
+        await _cluster.StartAsync();
+        Agent client = await _cluster.AddClientAsync("c2", heapMiB: 36);
+
+        foreach (ApiProtocol protocol in (ApiProtocol[])[ApiProtocol.Https, ApiProtocol.Http2])
+            await LeaveConnectionsIdleAsync(client, protocol, static () => Task.CompletedTask);
+
+        await _cluster.AssertNoAgentRanOutOfMemoryAsync();
     }
 
     /// <summary>Each restart replays small writes while large ones arrive, so the garbage of either must make room for the other.</summary>
@@ -140,36 +173,66 @@ public sealed class ChartLimitTests : IDisposable
         await _cluster.CatchUpAsync(server);
     }
 
-    /// <summary>Holds blocking queries during other load, and expects each to get the change that follows.</summary>
-    private async Task WatchAsync(Agent agent, int count, Func<Task> meanwhile)
+    /// <summary>Over HTTPS, more programs connect than fit beside a full store.</summary>
+    private Task WatchServerAsync(Agent server, ApiProtocol protocol, Func<Task> meanwhile) => protocol switch
     {
-        (await Api.Put($"/v1/kv/flag?{Token}", $"before {count}")).Expect(200);
-        ulong index = (await Api.Get($"/v1/kv/flag?{Token}")).Index;
-        byte[] request = Encoding.ASCII.GetBytes($"GET /v1/kv/flag?index={index}&wait=10m&{Token} HTTP/1.1\r\nHost: x\r\n\r\n");
-        List<Socket> watches = [];
-        try
-        {
-            while (watches.Count < count)
-            {
-                watches.Add(new Socket(SocketType.Stream, ProtocolType.Tcp));
-                await watches[^1].ConnectAsync("127.0.0.1", agent.HttpPort);
-                await watches[^1].SendAsync(request);
-            }
+        ApiProtocol.Http => WatchAsync(server, protocol, 4000, servedMin: 4000, meanwhile),
+        ApiProtocol.Https => WatchAsync(server, protocol, 2500, servedMin: 1700, meanwhile),
+        _ => WatchAsync(server, protocol, 2500, servedMin: 1100, meanwhile),
+    };
 
-            await meanwhile();
-            (await Api.Put($"/v1/kv/flag?{Token}", $"after {count}")).Expect(200);
-            using var deadline = new CancellationTokenSource(Until.Deadline);
-            byte[] status = new byte[12];
-            foreach (Socket watch in watches)
-            {
-                await using var stream = new NetworkStream(watch);
-                await stream.ReadExactlyAsync(status, deadline.Token);
-                Assert.Equal("HTTP/1.1 200", Encoding.ASCII.GetString(status));
-            }
-        }
-        finally
+    private Task WatchClientAsync(ApiProtocol protocol, Func<Task> meanwhile) =>
+        WatchAsync(_cluster.Client, protocol, 1200, servedMin: protocol == ApiProtocol.Http2 ? 800 : 1200, meanwhile);
+
+    /// <summary>Holds blocking queries during other load, and expects each to get the change that follows, or status 429.</summary>
+    private async Task WatchAsync(Agent agent, ApiProtocol protocol, int count, int servedMin, Func<Task> meanwhile, int valueBytes = 10)
+    {
+        const string Flag = $"/v1/kv/flag?{Token}";
+        (await Api.Put(Flag, "before")).Expect(200);
+        ulong index = (await Api.Get(Flag)).Index;
+        string value = new('x', valueBytes);
+
+        AgentResponse?[] responses = await _cluster.RunProgramsAsync(agent, protocol, count, WaitAsync, async () =>
         {
-            watches.ForEach(static watch => watch.Dispose());
+            await meanwhile();
+            (await Api.Put(Flag, value)).Expect(200);
+        });
+
+        AgentResponse[] served = [.. responses.OfType<AgentResponse>().Where(static response => response.Status != 429)];
+        Assert.All(served, response => Assert.Equal(value, response.Expect(200).Text));
+        Assert.InRange(served.Length, servedMin, count);
+
+        async Task<AgentResponse?> WaitAsync(Api program)
+        {
+            try
+            {
+                return await program.Get($"{Flag}&raw&index={index}&wait=10m");
+            }
+            catch (HttpRequestException) when (protocol == ApiProtocol.Http2)
+            {
+                // The agent has closed an excess connection just as its second request was sent.
+                return null;
+            }
         }
     }
+
+    private async Task WriteTogetherAsync(Agent agent, ApiProtocol protocol, Random random)
+    {
+        byte[] value = CreateValue(random, 500_000);
+        var allConnected = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        AgentResponse[] responses = await _cluster.RunProgramsAsync(agent, protocol, 100, WriteAsync, () => Task.Run(allConnected.SetResult));
+
+        Assert.All(responses, static response => response.Expect(200));
+
+        async Task<AgentResponse> WriteAsync(Api program)
+        {
+            await allConnected.Task;
+            return await program.Put($"/v1/kv/state?{Token}", value);
+        }
+    }
+
+    /// <summary>Each program expects a response to its first request, and then leaves its connection open.</summary>
+    private async Task LeaveConnectionsIdleAsync(Agent agent, ApiProtocol protocol, Func<Task> meanwhile) =>
+        await _cluster.RunProgramsAsync(agent, protocol, 1500, Task.FromResult, meanwhile);
 }
