@@ -7,7 +7,7 @@ namespace Consul.Fast.EndToEnd.Tests;
 public sealed class ChartLimitTests : IDisposable
 {
     private const string Token = ChartCluster.Token;
-    private const int Services = 300;
+    private const int Services = 300, LargeKeyBytes = 60_000;
 
     /// <summary>The files take 51 of the KV store's 56 MiB.</summary>
     private const int Files = 2600, FileBytes = 20_000;
@@ -40,6 +40,7 @@ public sealed class ChartLimitTests : IDisposable
         [
             () => WriteFilesAsync(random, Files / 10),
             () => WriteTogetherAsync(_cluster.Client, ApiProtocol.Http, random),
+            ExportAsync,
         ];
         Task RunBackgroundAsync() => background[random.Next(background.Length)]();
         Func<Task>[] steps =
@@ -51,6 +52,9 @@ public sealed class ChartLimitTests : IDisposable
             () => WriteTogetherAsync(PickServer(), PickProtocol(2), random),
             () => WriteTogetherAsync(_cluster.Client, PickProtocol(0), random),
             () => LeaveConnectionsIdleAsync(PickServer(), PickProtocol(1), meanwhile: RunBackgroundAsync),
+            ExportAsync,
+            () => WatchAsync(_cluster.Client, PickProtocol(2), 800, servedMin: 800, static () => Task.CompletedTask, LargeKeyBytes),
+            () => WatchThroughLargeClientAsync(meanwhile: ExportAsync),
             ReadCachedAsync,
             async () => await RestartAsync(await _cluster.FindFollowerAsync(), meanwhile: () => RewriteLargeValueAsync(random)),
             async () => await RestartAsync(await _cluster.FindLeaderAsync(), meanwhile: static () => Task.CompletedTask),
@@ -214,6 +218,17 @@ public sealed class ChartLimitTests : IDisposable
                 return null;
             }
         }
+    }
+
+    /// <summary>The servers send every reply, unless the client agent shares equal queries.</summary>
+    private async Task WatchThroughLargeClientAsync(Func<Task> meanwhile) => await WatchAsync(
+        await _cluster.AddClientAsync("c2", heapMiB: 1024), ApiProtocol.Http, 2000, servedMin: 2000, meanwhile, LargeKeyBytes);
+
+    /// <summary>Sends the request of <c>kv export</c>, which may fail alone.</summary>
+    private async Task ExportAsync()
+    {
+        AgentResponse response = await Api.Get($"/v1/kv/?recurse&{Token}");
+        if (response.Status != 200) Assert.Contains("smaller prefixes", response.Text, StringComparison.Ordinal);
     }
 
     private async Task WriteTogetherAsync(Agent agent, ApiProtocol protocol, Random random)
