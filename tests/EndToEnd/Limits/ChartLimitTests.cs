@@ -67,12 +67,14 @@ public sealed class ChartLimitTests : IDisposable
         }
     }
 
-    [Fact]
-    public async Task Server_with_a_small_store_serves_2000_watchers_with_their_own_http2_connections()
+    [Theory]
+    [InlineData("false", 2000)]
+    [InlineData("true", 1300)]
+    public async Task Server_with_a_small_store_serves_watchers_with_their_own_http2_connections(string needsCertificate, int servedMin)
     {
-        await _cluster.StartAsync();
+        await _cluster.StartAsync($"-hcl=verify_incoming = {needsCertificate} verify_incoming_rpc = true");
 
-        await WatchAsync(await _cluster.FindLeaderAsync(), ApiProtocol.Http2, 3000, servedMin: 2000, static () => Task.CompletedTask);
+        await WatchAsync(await _cluster.FindLeaderAsync(), ApiProtocol.Http2, 3000, servedMin, static () => Task.CompletedTask);
 
         await _cluster.AssertNoAgentRanOutOfMemoryAsync();
     }
@@ -177,12 +179,12 @@ public sealed class ChartLimitTests : IDisposable
         await _cluster.CatchUpAsync(server);
     }
 
-    /// <summary>Over HTTPS, more programs connect than fit beside a full store.</summary>
+    /// <summary>Over HTTPS, more programs with client certificates connect than fit beside a full store.</summary>
     private Task WatchServerAsync(Agent server, ApiProtocol protocol, Func<Task> meanwhile) => protocol switch
     {
         ApiProtocol.Http => WatchAsync(server, protocol, 4000, servedMin: 4000, meanwhile),
-        ApiProtocol.Https => WatchAsync(server, protocol, 2500, servedMin: 1700, meanwhile),
-        _ => WatchAsync(server, protocol, 2500, servedMin: 1100, meanwhile),
+        ApiProtocol.Https => WatchAsync(server, protocol, 2500, servedMin: 950, meanwhile),
+        _ => WatchAsync(server, protocol, 2500, servedMin: 720, meanwhile),
     };
 
     private Task WatchClientAsync(ApiProtocol protocol, Func<Task> meanwhile) =>

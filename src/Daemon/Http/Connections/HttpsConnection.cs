@@ -111,7 +111,7 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
         if (outcome.Stream is null) return _deadline.IsCancellationRequested ? TlsHandshake.TimedOut : outcome.Failure;
         _stream = outcome.Stream;
         IsHttp2 = outcome.Info!.Alpn == "h2";
-        _permit?.NoteHandshake(IsHttp2);
+        _permit?.NoteHandshake(IsHttp2, hasCertificate: outcome.Info.PeerCertificate is not null);
         // Kestrel would wait for the preface as long as for a request on an idle connection.
         _deadline.CancelAfter(IsTemporary ? TemporaryIdleLimit : IsHttp2 && limit > TimeSpan.Zero ? limit : Timeout.InfiniteTimeSpan);
         if (IsHttp2 && outcome.Info.Protocol < SslProtocols.Tls12) return "tls: HTTP/2 needs TLS 1.2 or later";

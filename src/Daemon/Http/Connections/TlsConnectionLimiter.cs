@@ -22,6 +22,9 @@ internal sealed class TlsConnectionLimiter(HttpApplication application, ILogger 
     /// <summary>An HTTP/2 connection with one stream. A handshake needs as much.</summary>
     private const int Http2Bytes = 64 << 10;
 
+    /// <summary>OpenSSL needs about 24 KiB for a client certificate. Memory outside the heap is scarcer, so it counts more.</summary>
+    private const int CertificateBytes = 32 << 10;
+
     /// <summary>OpenSSL's input buffer grows by this much for a large record, and keeps that size.</summary>
     private const int LargeRecordBytes = 24 << 10;
 
@@ -60,9 +63,9 @@ internal sealed class TlsConnectionLimiter(HttpApplication application, ILogger 
         public bool IsTemporary => _bytes == 0;
 
         /// <summary>Lets the connection stay open, if there is memory for it.</summary>
-        public void NoteHandshake(bool isHttp2)
+        public void NoteHandshake(bool isHttp2, bool hasCertificate)
         {
-            int bytes = isHttp2 ? Http2Bytes : Http1Bytes;
+            int bytes = (isHttp2 ? Http2Bytes : Http1Bytes) + (hasCertificate ? CertificateBytes : 0);
             if (limiter.TryExchangeSlot(bytes)) _bytes = bytes;
         }
 
