@@ -2,7 +2,6 @@ using System.Net;
 using System.Text.Json;
 using Consul.Fast.Daemon.Http;
 using Consul.Fast.Daemon.Http.Routing;
-using Consul.Fast.Net.Rpc;
 
 namespace Consul.Fast.Daemon.Tests.Http;
 
