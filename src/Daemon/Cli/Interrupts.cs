@@ -10,7 +10,6 @@ namespace Consul.Fast.Daemon.Cli;
 internal sealed class Interrupts : IAsyncDisposable
 {
     private readonly ProcessSignals _signals;
-    private readonly PosixSignalRegistration[] _discarded;
     private readonly CancellationTokenSource _ended;
     private readonly Task _taking;
     private readonly Lock _gate = new();
@@ -26,7 +25,7 @@ internal sealed class Interrupts : IAsyncDisposable
     public Interrupts(ProcessSignals signals, CancellationToken cancellation)
     {
         _signals = signals;
-        _discarded = OperatingSystem.IsWindows() ? [] : [Discard(ProcessSignals.UserOne), Discard(ProcessSignals.UserTwo)];
+        signals.Discard(ProcessSignals.UserOne, ProcessSignals.UserTwo);
         _ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         Token = _ended.Token;
         _taking = TakeAsync();
@@ -53,12 +52,7 @@ internal sealed class Interrupts : IAsyncDisposable
         _signals.Dispose();
         await _taking;
         _ended.Dispose();
-        foreach (PosixSignalRegistration registration in _discarded) registration.Dispose();
     }
-
-    /// <summary>Uses a handler, because a child process would inherit an ignored signal.</summary>
-    private static PosixSignalRegistration Discard(PosixSignal signal) =>
-        PosixSignalRegistration.Create(signal, static context => context.Cancel = true);
 
     private void Forward(PosixSignal signal)
     {

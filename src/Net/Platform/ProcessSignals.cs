@@ -60,6 +60,13 @@ public sealed class ProcessSignals : IDisposable
         _ => signal == UserOne ? "user defined signal 1" : "user defined signal 2",
     };
 
+    /// <summary>Discards signals until this instance is disposed. Uses handlers, because a child inherits an ignored signal.</summary>
+    public void Discard(params PosixSignal[] signals)
+    {
+        if (OperatingSystem.IsWindows()) return;
+        _registrations.AddRange(signals.Select(static each => PosixSignalRegistration.Create(each, static caught => caught.Cancel = true)));
+    }
+
     public void Dispose()
     {
         _disposed.TrySetResult();
