@@ -25,6 +25,7 @@ public sealed class TextFileTests
         ["src/Daemon/Agent/Persistence/TokenFile.cs"] = Stored,
         ["src/Daemon/Compatibility/ImportCheck.cs"] = Stored,
         ["src/Daemon/Files/LineFile.cs"] = Stored,
+        ["src/Daemon/Host/PidFile.cs"] = Stored,
         ["src/Daemon/Pools/ClusterIdentity.cs"] = Stored,
         ["src/Daemon/Server/Restore/InitialSnapshot.cs"] = Raw,
 

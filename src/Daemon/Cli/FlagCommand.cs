@@ -82,7 +82,7 @@ internal abstract class FlagCommand : ICommand
         string[] words = Array.FindAll(Flags.Arguments, static word => word.Length > 0);
         if (words.Length == 0 || StrayArguments == StrayArguments.None) return null;
         Flag? last = Flags.Last;
-        string place = last is null ? $"after \"{Name}\"" : $"after -{last.Name}";
+        string position = last is null ? $"after \"{Name}\"" : $"after -{last.Name}";
         bool isHarmless = StrayArguments == StrayArguments.Warn;
         string advice = $"this command takes only flags, which \"{Name} -help\" lists";
         if (last is { IsBoolean: true } && FlagParsers.TryParseBool(words[0], out bool value))
@@ -97,8 +97,8 @@ internal abstract class FlagCommand : ICommand
             advice = "put a value of several words in quotes";
         }
 
-        if (!isHarmless) return $"Unexpected argument {place}: {advice}";
-        context.Error.WriteLine($"Warning: ignoring the arguments {place}: {advice}");
+        if (!isHarmless) return $"Unexpected argument {position}: {advice}";
+        context.Error.WriteLine($"Warning: ignoring the arguments {position}: {advice}");
         return null;
     }
 }

@@ -69,7 +69,7 @@ public sealed class SupersededValueTests
     [InlineData(false, "secondary")]
     [InlineData(true, "primary")]
     [InlineData(true, "secondary")]
-    public Task Secondary_tells_older_tokens_from_newer_ones(bool replicatesTokens, string longerLog) => VirtualCluster.RunAsync(0, async cluster =>
+    public Task Secondary_distinguishes_older_tokens_from_newer_ones(bool replicatesTokens, string longerLog) => VirtualCluster.RunAsync(0, async cluster =>
     {
         ClusterAgent primary = (await cluster.StartServersAsync(1, AclCluster.Flag, "-hcl=primary_datacenter = \"dc1\""))[0];
         ClusterAgent secondary = (await cluster.StartServersAsync(1, "-datacenter=dc2", $"-retry-join-wan={primary.Address}", $$"""

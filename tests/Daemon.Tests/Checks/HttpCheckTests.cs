@@ -201,7 +201,7 @@ public sealed class HttpCheckTests : IAsyncLifetime, IDisposable
     [Theory]
     [InlineData("http://me:s3cret@a.test:80/")]
     [InlineData("https://a.test/?code=s3cret")]
-    public async Task Url_in_the_place_of_an_address_is_redacted(string url)
+    public async Task Url_instead_of_an_address_is_redacted(string url)
     {
         var type = new CheckType { CheckId = "c", IntervalNs = 20 * GoDuration.Millisecond, Tcp = url, Udp = url, H2Ping = url };
         Func<CheckEnvironment, IRunningCheck>[] kinds =

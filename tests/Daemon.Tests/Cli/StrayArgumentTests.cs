@@ -25,12 +25,12 @@ public sealed partial class StrayArgumentTests : IDisposable
     [InlineData("acl token create web", "\"acl token create\"")]
     [InlineData("acl token create -policy-name a b", "-policy-name")]
     [InlineData("config delete -kind=service-defaults -name a b", "-name")]
-    public async Task Argument_that_changes_the_meaning_is_rejected(string line, string place)
+    public async Task Argument_that_changes_the_meaning_is_rejected(string line, string position)
     {
         CliRun run = await _agent.Run(line.Split(' '));
 
         Assert.Equal(1, run.Exit);
-        Assert.StartsWith($"Unexpected argument after {place}", run.Error);
+        Assert.StartsWith($"Unexpected argument after {position}", run.Error);
         Assert.Empty(_agent.Requests);
     }
 

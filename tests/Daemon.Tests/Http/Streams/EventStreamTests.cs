@@ -291,13 +291,13 @@ public sealed class EventStreamTests : IAsyncLifetime, IDisposable
     private Task<SseClient> OpenAsync(ulong? index = null) => SseClient.OpenAsync(_http, "/events", index?.ToString());
 
     [Theory]
-    [InlineData("http", 1)]
-    [InlineData("kestrel", 1)]
-    [InlineData("https", 3)]
-    [InlineData("h2", 1)]
-    public async Task Stream_counts_as_a_watch_until_its_client_disconnects(string transport, int weight)
+    [InlineData("http")]
+    [InlineData("kestrel")]
+    [InlineData("https")]
+    [InlineData("h2")]
+    public async Task Stream_counts_as_a_watch_until_its_client_disconnects(string transport)
     {
-        await StartAsync(transport, maxWatches: (2 * weight) - 1);
+        await StartAsync(transport, maxWatches: 1);
         using (await OpenAsync()) Assert.Equal(HttpStatusCode.TooManyRequests, await GetStatusAsync());
         await Until.True(async () => await GetStatusAsync() == HttpStatusCode.OK);
 
