@@ -9,6 +9,7 @@ namespace Consul.Fast.Perf.Tests;
 public sealed partial class PublishedTableTests
 {
     [Theory]
+    [Trait("Suite", "Release")]
     [InlineData("README.md")]
     [InlineData("docs/reference/performance.md")]
     public void No_table_is_older_than_the_last_release(string page)
