@@ -12,8 +12,9 @@ internal static class SpellingSuggestion
         foreach (string word in known)
         {
             string plain = Plain(word);
+            int distance = Distance(wanted, plain, limit);
             // An abbreviation is not a typo, but it matches too.
-            int distance = wanted.Length > 3 && plain.StartsWith(wanted, StringComparison.Ordinal) ? limit : Distance(wanted, plain, limit);
+            if (distance > limit && wanted.Length > 3 && plain.StartsWith(wanted, StringComparison.Ordinal)) distance = limit;
             if (distance < best.Distance) best = (word, distance);
         }
 

@@ -54,6 +54,7 @@ public sealed class NearMissTests
     [InlineData("ACLs would be off. Correct its name", "CONSUL_FAST_ENABLE_ACLS=1")]
     [InlineData("ACLs would be off. Rename it to CONSUL_FAST_ACL_ENABLED,", "CONSUL_ACL_ENABLED=true")]
     [InlineData("ACLs would be off", "CONSUL_ACL_TOKENS_INITIAL_MANAGEMENT=s3cret")]
+    [InlineData("ACLs would be off. Rename it to CONSUL_FAST_ACL__ENABLED,", "CONSUL_FAST_ACL_ENABLE=true")]
     [InlineData("ACLs would allow", "CONSUL_FAST_ACL_DEFAULT_POLCY=deny", Acls)]
     [InlineData("ACLs would allow", "CONSUL_FAST_ACL_POLICY=deny", Acls, "-set=acl.default_policy=allow")]
     [InlineData("ACLs would allow", "CONSUL_ACL_DEFAULT_POLICY_FILE=/none", Acls)]
