@@ -95,6 +95,8 @@ public sealed class IgnoredParameterTests : IAsyncLifetime
 
     [Theory]
     [InlineData("app?recurse=false", 200, "app/a")]
+    [InlineData("app?recurse=no", 200, "app/a")]
+    [InlineData("app?recurse=OFF", 200, "app/a")]
     [InlineData("app?recurse=0", 200, "app/a")]
     [InlineData("app?recurse=False&cas=1", 200, "app app/a")]
     [InlineData("?recurse=false", 400, "app app/a")]

@@ -16,6 +16,9 @@ internal static class FlagParsers
         return value || text is "0" or "f" or "F" or "false" or "FALSE" or "False";
     }
 
+    /// <summary>Returns whether people use a text to turn something off. For values that are not required to be booleans.</summary>
+    public static bool MeansFalse(string text) => text.ToLowerInvariant() is "0" or "f" or "false" or "n" or "no" or "off";
+
     public static bool Bool(string text, bool current, out bool value, out string error)
     {
         error = ParseError;

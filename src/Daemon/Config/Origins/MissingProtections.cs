@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Config.Schema;
 using Consul.Fast.Daemon.Config.Sources;
@@ -19,8 +20,6 @@ internal sealed partial class MissingProtections(ConfigObject merged, List<Confi
 
     /// <summary>Applications commonly read their own token from these variables.</summary>
     private static readonly string[] s_applicationVariables = ["CONSUL_ACL_TOKEN", "CONSUL_ACL_TOKEN_FILE"];
-
-    private static readonly string[] s_negativeValues = ["0", "f", "false", "no", "off", "allow"];
 
     /// <summary>The legacy <c>acl_datacenter</c> enables ACLs too. With auto-config, the servers supply the switch later.</summary>
     private bool LacksAclSwitch =>
@@ -58,7 +57,8 @@ internal sealed partial class MissingProtections(ConfigObject merged, List<Confi
 
     private string? FindVariableError(string variable, string value, AgentConfig config)
     {
-        if (s_applicationVariables.Contains(variable) || s_negativeValues.Contains(value, StringComparer.OrdinalIgnoreCase)) return null;
+        bool disables = FlagParsers.MeansFalse(value) || value.Equals("allow", StringComparison.OrdinalIgnoreCase);
+        if (disables || s_applicationVariables.Contains(variable)) return null;
         bool hasPrefix = variable.StartsWith(EnvironmentSource.Prefix, StringComparison.Ordinal);
         string name = variable[(hasPrefix ? EnvironmentSource.Prefix : VariableNames.ConsulPrefix).Length..];
         // A valid variable is ignored only if another variable sets its key.

@@ -55,8 +55,8 @@ internal sealed class QueryParameters
     /// <summary>Returns whether the parameter is present, with or without a value.</summary>
     public bool Has(string name) => Find(name) >= 0;
 
-    /// <summary>Like <see cref="Has"/>, unless the value parses as false. For flags that make a write affect more data.</summary>
-    public bool IsOn(string name) => Get(name) is { } text && (!FlagParsers.TryParseBool(text, out bool value) || value);
+    /// <summary>Like <see cref="Has"/>, unless the value means false. For flags that make a write affect more data.</summary>
+    public bool IsOn(string name) => Get(name) is { } text && !FlagParsers.MeansFalse(text);
 
     /// <summary>Returns the name of a parameter that differs from this name only in case, or null. Allocates only that result.</summary>
     public string? FindOtherCase(string name)
