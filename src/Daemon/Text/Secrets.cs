@@ -103,7 +103,8 @@ internal static partial class Secrets
     [GeneratedRegex("^(?:(?:[A-Za-z0-9+.-]+:)?//)?(?:[^:/?#@]*:)?")]
     private static partial Regex SchemeAndUser();
 
-    [GeneratedRegex("([?&#][^=?&#]*=)[^&]+")]
+    /// <summary>An item without a name is a value too.</summary>
+    [GeneratedRegex("([?&#](?>(?:[^=?&#]*=)?))[^&]+")]
     private static partial Regex QueryValue();
 
     [GeneratedRegex("[A-Za-z0-9+/-]{16,}")]

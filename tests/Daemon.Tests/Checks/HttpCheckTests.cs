@@ -179,7 +179,7 @@ public sealed class HttpCheckTests : IAsyncLifetime, IDisposable
         (await RunAsync(new CheckType { Http = "127.0.0.1:1/x" })).Output);
 
     [Theory]
-    [InlineData("http://me:s3cret@HOST/status/200?code=s3cret&full", "HTTP GET http://me:***@HOST/status/200?code=<hidden>&full: 200 OK")]
+    [InlineData("http://me:s3cret@HOST/status/200?code=s3cret&s3cret", "HTTP GET http://me:***@HOST/status/200?code=<hidden>&<hidden>: 200 OK")]
     [InlineData("https://s3cret@HOST/a@b?token=s3cret", "Get \"https://***@HOST/a@b?token=<hidden>\": tls: ")]
     [InlineData("http://HOST/echo?code=s3cret", "Output: /echo?code=<hidden>")]
     [InlineData("http://HOST/to?to=/loop?key=s3cret", "stopped after 10 redirects")]
