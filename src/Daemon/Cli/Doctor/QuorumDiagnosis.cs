@@ -30,16 +30,14 @@ internal sealed class QuorumDiagnosis(DoctorClient client, Diagnosis diagnosis, 
         int reachable = voters.Count(static each => each.IsReachable), quorum = (voters.Length / 2) + 1;
         int failureTolerance = reachable - quorum;
         bool hasLeader = servers.Any(static each => each.Leader.Length > 0);
-        string[] unproven = [.. voters.Where(static each => each.IsUnproven).Select(static each => each.Name)];
-        if (reachable < quorum)
+        if (!hasLeader && DescribeBlockedElection(voters, servers) is { } cause)
+        {
+            ReportLostQuorum(voters, cause);
+            failureTolerance = -1;
+        }
+        else if (reachable < quorum)
         {
             ReportLostQuorum(voters, $"{reachable} of {voters.Length} voters reachable, {quorum} required");
-        }
-        else if (!hasLeader && !ElectionRule.IsWon(voters.Length, reachable, reachable - unproven.Length))
-        {
-            string absent = NameList.Format([.. voters.Where(static each => !each.IsReachable).Select(static each => each.Name)]);
-            ReportLostQuorum(voters, $"{NameList.Format(unproven)} started without data, so only {absent} may have the latest writes");
-            failureTolerance = -1;
         }
         else if (!hasLeader)
         {
@@ -51,10 +49,30 @@ internal sealed class QuorumDiagnosis(DoctorClient client, Diagnosis diagnosis, 
             await ConfirmVotersAsync(voters);
         }
 
-        foreach (SurveyedServer server in servers) CheckMembership(server, failureTolerance);
+        // A voter that has been replaced cannot be started.
+        foreach (SurveyedServer server in servers.Where(each => hasLeader || FindReplacement(each, servers) is null))
+            CheckMembership(server, failureTolerance);
         CheckReplication([.. servers.Where(static each => each.Error.Length == 0)]);
         string[] present = [.. electable.Where(static each => each.InRaft || each.IsAlive).Select(static each => each.Name)];
         await new ServerCountDiagnosis(client, diagnosis, remedies).RunAsync(present, expectations, failureTolerance);
+    }
+
+    /// <summary>Returns the empty server with a new ID that has a voter's address, and so votes in its place.</summary>
+    private static SurveyedServer? FindReplacement(SurveyedServer voter, SurveyedServer[] servers) =>
+        voter is { IsVoter: true, IsReachable: false }
+            ? Array.Find(servers, other => other is { InRaft: false, IsUnproven: true } && other.Address == voter.Address) : null;
+
+    /// <summary>Returns why a reachable quorum cannot elect a leader, or null if there is no such quorum or it can.</summary>
+    private static string? DescribeBlockedElection(SurveyedServer[] voters, SurveyedServer[] servers)
+    {
+        SurveyedServer[] voting = [.. voters.Select(voter => FindReplacement(voter, servers) ?? voter)];
+        string[] unproven = [.. voting.Where(static each => each.IsUnproven).Select(static each => each.Name)];
+        // A server that has restarted knows an absent voter only by its ID.
+        string[] absent = [.. voting.Where(static each => !each.IsReachable)
+            .Select(static each => each.Name == each.Id ? $"{each.Address} ({each.Id})" : each.Name)];
+        int grants = voting.Length - absent.Length;
+        return grants > voting.Length / 2 && !ElectionRule.IsWon(voting.Length, grants, grants - unproven.Length)
+            ? $"{NameList.Format(unproven)} started without data, so only {NameList.Format(absent)} may have the latest writes" : null;
     }
 
     /// <summary>Offers a recovery only if no missing voter is running, because a recovery discards what those voters have.</summary>

@@ -21,4 +21,19 @@ public sealed class DoctorWipedVoterTests
             run.Out);
         Assert.DoesNotContain("remove-peer", run.Out, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public async Task Empty_server_with_a_new_ID_counts_for_the_voter_at_its_address()
+    {
+        using StubAgent agent = CreateAgent(
+            """{"ID":"a","Node":"s1","Status":"alive","InRaft":true,"Voter":true,"Answers":true,"Report":{"LastIndex":9}}""",
+            """{"ID":"former","Address":"10.0.0.2:8300","Status":"none","InRaft":true,"Voter":true,"Error":"it belongs to s2"}""",
+            """{"ID":"b","Node":"s2","Address":"10.0.0.2:8300","Status":"alive","Answers":true,"Unproven":true,"Report":{}}""",
+            """{"ID":"c","Address":"10.0.0.3:8300","Status":"none","InRaft":true,"Voter":true,"Error":"refused"}""");
+
+        CliRun run = await agent.Run("doctor", "-only=quorum");
+
+        Assert.Contains("s2 started without data, so only 10.0.0.3:8300 (c) may have the latest writes", run.Out, StringComparison.Ordinal);
+        Assert.DoesNotContain("former", run.Out, StringComparison.Ordinal);
+    }
 }
