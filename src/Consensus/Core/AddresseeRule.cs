@@ -10,8 +10,8 @@ internal sealed class AddresseeRule(string serverId)
 
     /// <summary>
     /// The ID for which the server replied before it was listed; empty once a leader has addressed it by its own ID. A wiped server that
-    /// kept its ID is listed by the first entry that it receives, and needs the rest of the log: two such servers with a part of it could
-    /// otherwise elect one of themselves.
+    /// kept its ID is listed by the first entry that it receives, and needs the rest of the log: until it has that, its votes are unproven,
+    /// and the cluster may have no quorum without it.
     /// </summary>
     private volatile string _predecessor = "";
 

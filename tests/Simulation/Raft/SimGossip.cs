@@ -10,6 +10,9 @@ internal sealed class SimGossip(SimCluster cluster, SeededRandom random)
 {
     private readonly Dictionary<(SimServer Observer, string Id), string> _known = [];
 
+    /// <summary>Whether a server that starts learns no address, and remains unknown at its own.</summary>
+    public bool IsSilent { get; set; }
+
     /// <summary>Returns the address that the observer knows for a server ID, or null.</summary>
     public string? GetAddress(SimServer observer, string id) =>
         cluster.Shape.ReusesAddresses ? _known.GetValueOrDefault((observer, id)) : cluster.Find(id)?.Address;
@@ -22,7 +25,7 @@ internal sealed class SimGossip(SimCluster cluster, SeededRandom random)
         foreach (SimServer other in cluster.Servers)
         {
             _known.Remove((server, other.Id));
-            if (other == server || !other.IsUp) continue;
+            if (other == server || !other.IsUp || IsSilent) continue;
             LearnLater(server, other, delayMax);
             LearnLater(other, server, delayMax);
         }

@@ -48,6 +48,7 @@ internal sealed class SimRun(ulong seed, SimShape shape)
         Demand(() => _cluster.Leader is not null, TimeSpan.FromSeconds(20), "no leader at the beginning");
         foreach (SimClient client in _cluster.Workload) client.Start();
         _cluster.Run(TimeSpan.FromSeconds(1));
+        if (shape is { WipesDisks: true, ReusesAddresses: true }) CheckExchangeWithoutGossip();
         if (hasRandomFaults) chaos.Start();
         scenario(_cluster);
         chaos.Heal();
@@ -60,6 +61,25 @@ internal sealed class SimRun(ulong seed, SimShape shape)
         CheckQuiet();
         HistoryCheck check = Linearizability.Check(_cluster.History.Operations);
         if (check.Verdict != Verdict.Linearizable) throw new InvariantException($"the clients' history: {check}");
+    }
+
+    /// <summary>Checks that two wiped servers at exchanged addresses catch up, before gossip has corrected those addresses.</summary>
+    private void CheckExchangeWithoutGossip()
+    {
+        SimServer[] wiped = [.. _cluster.Servers.Where(static server => !server.IsLeader).Take(2)];
+        string[] addresses = [wiped[1].Address, wiped[0].Address];
+        _cluster.Gossip.IsSilent = true;
+        foreach (SimServer server in wiped) server.Crash(rejectsQuickly: true);
+        foreach ((SimServer server, string address) in wiped.Zip(addresses))
+        {
+            server.Wipe();
+            server.MoveTo(address);
+        }
+
+        foreach (SimServer server in wiped) server.Start();
+        Demand(() => wiped.All(static server => !server.Core.HardState.IsUnproven), RecoveryLimit, "wiped servers do not catch up");
+        _cluster.Gossip.IsSilent = false;
+        foreach (SimServer server in wiped) _cluster.Gossip.OnStart(server);
     }
 
     /// <summary>Checks that every client makes progress.</summary>
