@@ -75,6 +75,7 @@ public sealed class MixedClusterTests
         await WriteManyAsync(leader, "without-odd");
         odd.Restart(wiped: true);
         await PutAsync(odd, "back/odd", "1");
+        await odd.UntilProvenAsync();
         await SameAsync(servers);
 
         // Make the odd server the leader, so that it sends a snapshot to one of the others.

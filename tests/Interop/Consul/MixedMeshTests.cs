@@ -86,6 +86,7 @@ public sealed class MixedMeshTests
         await servers[2].KillAsync();
         await WriteMeshAsync(real, "two");
         servers[2].Restart(wiped: true);
+        await servers[2].UntilProvenAsync();
         await SameAsync(servers);
 
         // A Consul.Fast server becomes leader and sends the Consul server a snapshot.

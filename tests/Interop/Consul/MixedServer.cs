@@ -103,6 +103,13 @@ internal sealed class MixedServer : IDisposable
         Runs = true;
     }
 
+    /// <summary>Waits until the server's vote counts again. Its reads do not show that, because it forwards them until then.</summary>
+    public Task UntilProvenAsync() => !IsOurs ? Task.CompletedTask : Until.True(
+        async () => await QueryAsync("/v1/operator/servers") is { Length: > 0 } servers
+            && !servers.Contains("Unproven", StringComparison.Ordinal),
+        $"{Name} has caught up",
+        TimeSpan.FromSeconds(60));
+
     /// <summary>Returns whether the JSON-quoted address belongs to this server.</summary>
     public bool IsAt(string address) => address.EndsWith($":{ServerPort.ToString(CultureInfo.InvariantCulture)}\"", StringComparison.Ordinal);
 

@@ -176,6 +176,8 @@ internal sealed class QuorumDiagnosis(DoctorClient client, Diagnosis diagnosis, 
                 diagnosis.AddWarning(Areas.Quorum, $"{server.Name} is not following the leader yet", _showState);
             else if (newest - server.LastIndex > TrailingEntries)
                 diagnosis.AddWarning(Areas.Quorum, $"{server.Name} is {newest - server.LastIndex} log entries behind", _showState);
+            else if (leaders.Length > 0 && server.IsUnproven)
+                diagnosis.AddWarning(Areas.Quorum, $"{server.Name} started without data, and has not caught up yet", _showState);
         }
     }
 }

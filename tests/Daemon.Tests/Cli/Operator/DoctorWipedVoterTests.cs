@@ -22,6 +22,19 @@ public sealed class DoctorWipedVoterTests
         Assert.DoesNotContain("remove-peer", run.Out, StringComparison.Ordinal);
     }
 
+    /// <summary>Restarting another server now would block the election.</summary>
+    [Fact]
+    public async Task Voter_that_has_not_caught_up_is_a_warning()
+    {
+        string wiped = Voter("s2").Replace("\"Answers\"", "\"Unproven\":true,\"Answers\"", StringComparison.Ordinal);
+        using StubAgent agent = CreateAgent(Voter("s1"), wiped, Voter("s3"));
+
+        CliRun run = await agent.Run("doctor", "-only=quorum");
+
+        Assert.Equal(2, run.Exit);
+        Assert.Matches("WARNING +quorum: s2 started without data, and has not caught up yet", run.Out);
+    }
+
     [Fact]
     public async Task Empty_server_with_a_new_ID_counts_for_the_voter_at_its_address()
     {
