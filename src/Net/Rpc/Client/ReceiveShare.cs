@@ -86,7 +86,7 @@ internal sealed class ReceiveShare(ReplyBudget budget)
     }
 }
 
-/// <summary>The memory of one reply. Whoever grows a lease must release it; a second release does nothing. Thread safe.</summary>
+/// <summary>The memory of one reply. The caller that grows a lease must release it; a second release does nothing. Thread safe.</summary>
 internal sealed class ReceiveLease(ReceiveShare share)
 {
     /// <summary>Guarded by <see cref="ReplyBudget.ReceiveGate"/>.</summary>
