@@ -50,7 +50,7 @@ public sealed class BufferPool(TimeProvider time, long retainedBytesMax = Buffer
     {
         if (minimumLength <= SmallMax) return ArrayPool<byte>.Shared.Rent(minimumLength);
         int power = BitOperations.Log2((uint)minimumLength - 1) + 1;
-        if (power > LargestPower) return GC.AllocateUninitializedArray<byte>(minimumLength);
+        if (power > LargestPower) return BufferMemory.Allocate(minimumLength);
         lock (_gate)
         {
             if (_free[power]?.Pop() is { } array)
@@ -68,7 +68,7 @@ public sealed class BufferPool(TimeProvider time, long retainedBytesMax = Buffer
             }
         }
 
-        return GC.AllocateUninitializedArray<byte>(1 << power);
+        return BufferMemory.Allocate(1 << power);
     }
 
     public override void Return(byte[] array, bool clearArray = false)

@@ -53,7 +53,7 @@ public sealed class PinnedBlockPool(
         if (minBufferSize > blockSize)
             return minBufferSize <= LargeBlock && this != Large ? Large.Rent() : BufferPool.Shared.RentMemory(minBufferSize);
         Interlocked.Increment(ref _outstanding);
-        if (!_free.TryTake(out Block? block)) return new Block(this, GC.AllocateUninitializedArray<byte>(blockSize, pinned: true));
+        if (!_free.TryTake(out Block? block)) return new Block(this, BufferMemory.Allocate(blockSize, pinned: true));
         block.Rent();
         return block;
     }
