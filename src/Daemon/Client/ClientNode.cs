@@ -38,14 +38,14 @@ internal sealed class ClientNode : IAgentRole
     /// <param name="clusterSize">Returns the number of members in the LAN pool.</param>
     public ClientNode(
         AgentConfig config, Func<string> masterToken, Func<int> clusterSize, TcpDialer tcp, TimerWheel timers, TimeProvider time,
-        MetricsRegistry metrics, ILoggerFactory loggers, AuditLog? audit)
+        MetricsRegistry metrics, ILoggerFactory loggers, AuditLog? audit, ReplyBudget replies)
     {
         _config = config;
         _metrics = metrics;
         Servers = new ServerList(config.Node.Name, time);
         Dialer = tcp;
         var dialer = new RpcDialer(tcp);
-        var settings = new RpcPoolSettings { Datacenter = config.Node.Datacenter, Yamux = PoolYamux, Replies = MemoryBudget.Replies };
+        var settings = new RpcPoolSettings { Datacenter = config.Node.Datacenter, Yamux = PoolYamux, Replies = replies };
         _pool = new RpcPool(dialer, settings, timers, loggers.CreateLogger("agent.client.rpc"));
         _limiter = new RpcLimiter(new RateLimiter(config.Limits.RpcRate, config.Limits.RpcMaxBurst, time), metrics);
         _writeIds = new WriteIdSupport(_outdated, config.Node.Datacenter);

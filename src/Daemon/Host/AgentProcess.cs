@@ -6,6 +6,7 @@ using Consul.Fast.Daemon.Audit;
 using Consul.Fast.Daemon.AutoJoin;
 using Consul.Fast.Daemon.Client;
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Dns;
 using Consul.Fast.Daemon.Dns.Answers;
 using Consul.Fast.Daemon.Dns.Outages;
@@ -54,6 +55,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
     private readonly AgentCertificates _certificates;
     private readonly TokenStore _tokens;
     private readonly AuditLog? _audit;
+    private readonly RequestMemory _memory;
     private readonly IAgentRole _role;
     private readonly AgentCaches _caches;
     private readonly LocalAgentHost _local;
@@ -96,6 +98,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         _tls = _certificates.Tls;
         _tokens.Load(config);
         _audit = AuditLog.Open(config, context.Time, context.Metrics, context.Logging);
+        _memory = new RequestMemory(MemoryBudget.Process, config.Server.Enabled ? MeasureKvStore : null);
         _role = config.Server.Enabled ? CreateServer() : CreateClient();
         (RpcServices services, ITokenResolver callers) = (_role.Services, _role.Tokens);
         _caches = new AgentCaches(config, services, callers, _role as ClientNode, _timers, context);
@@ -304,7 +307,8 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
     {
         var dependencies = new ServerDependencies(
             _config, _pools.Lan, _pools.Wan, () => _tokens.AgentMaster, _pools.Cluster, _tls.Cluster, () => _tokens.Replication, _timers,
-            _context.Time, _context.Metrics, _context.Logging, _context.Network, _context.WrapLog, _certificates.AddRenewalMethods);
+            _context.Time, _context.Metrics, _context.Logging, _context.Network, _context.WrapLog, _certificates.AddRenewalMethods,
+            _memory.Replies);
         var server = new ServerNode(dependencies, _audit);
         server.LeaveWhenExcluded(LeaveAsync);
         _ = server.ExitWhenRaftFailsAsync(() => _ended.TrySetResult(Cli.ExitCode.Error));
@@ -313,7 +317,9 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
 
     private ClientNode CreateClient() => new(
         _config, () => _tokens.AgentMaster, () => _pools.Lan.Members.Count, ServerDialers.Create(_config, _tls.Cluster, _context.Network),
-        _timers, _context.Time, _context.Metrics, _context.Logging, _audit);
+        _timers, _context.Time, _context.Metrics, _context.Logging, _audit, _memory.Replies);
+
+    private long MeasureKvStore() => Server is { } server ? KvStoreSize.Measure(server.Store.Current) : 0;
 
     private ClusterJoin CreateClusterJoin() => ClusterJoin.Create(
         _pools, _config, () => Server?.Consensus, _discovery, _context.Time, _context.Logging,
@@ -338,7 +344,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
     {
         UserToken = () => _tokens.User,
         Overload = _role.Overload,
-        KvStoreBytes = () => _role is ServerNode server ? KvStoreSize.Measure(server.Store.Current) : 0,
+        Memory = _memory,
     };
 
     /// <summary>

@@ -27,7 +27,7 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
     /// <summary>Few clients show response headers, so warnings are also logged, at a limited rate.</summary>
     private readonly LogThrottle _warningLog = LogThrottle.OncePer(TimeSpan.FromMinutes(1), TimeProvider.System);
 
-    private readonly WatchLimiter _watches = new(logger, routes.Metrics);
+    private readonly WatchLimiter _watches = new(options.Memory, logger, routes.Metrics);
 
     private volatile HttpOptions _options = options;
 

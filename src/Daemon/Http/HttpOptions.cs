@@ -23,16 +23,11 @@ internal sealed record HttpOptions
     /// <summary>Whether the <see cref="TlsConnectionLimiter"/> applies to new connections.</summary>
     public bool LimitsTlsConnections { get; init; }
 
-    public MemoryBudget Memory { get; init; } = MemoryBudget.Process;
-
-    /// <summary>Returns the size of this agent's KV store.</summary>
-    public Func<long> KvStoreBytes { get; init; } = static () => 0;
+    /// <summary>Must stay the same across reloads.</summary>
+    public RequestMemory Memory { get; init; } = new(MemoryBudget.Process);
 
     /// <summary>Null to read all request bodies immediately.</summary>
     public BodyQueue? Bodies { get; init; }
-
-    /// <summary>Bounds the large response bodies.</summary>
-    public ReplyBudget Replies { get; init; } = MemoryBudget.Replies;
 
     public ApiVersion ApiVersion { get; init; } = ApiVersion.V110;
 
@@ -46,8 +41,8 @@ internal sealed record HttpOptions
 
     public UiConfig Ui { get; init; } = new();
 
-    /// <summary>The current limit for HTTPS connections. Request bodies that wait may buffer half as much.</summary>
-    public long ConnectionBytes => Memory.GetConnectionBytes(KvStoreBytes());
+    /// <summary>Bounds the large response bodies.</summary>
+    public ReplyBudget Replies => Memory.Replies;
 
     /// <summary>The local datacenter.</summary>
     public string Datacenter => Node.Datacenter;

@@ -50,8 +50,13 @@ internal static partial class HttpLog
 
     [LoggerMessage(5221, LogLevel.Warning,
         "Closing new HTTPS connections after one request, and rejecting their blocking queries, for lack of memory; find the program "
-        + "that leaks connections, give the agent more memory, or set limits.http_max_conns_per_client: limit={LimitMiB}MiB")]
-    public static partial void TooManyTlsConnections(ILogger logger, long limitMiB);
+        + "that leaks connections, give the agent more memory, or set limits.http_max_conns_per_client: open={Open}")]
+    public static partial void TooManyTlsConnections(ILogger logger, int open);
+
+    [LoggerMessage(5222, LogLevel.Warning,
+        "Closing the HTTPS connections that have been silent for the longest, because the KV store or uploads need their memory; "
+        + "give the agent more memory")]
+    public static partial void EvictingTlsConnections(ILogger logger);
 
     [LoggerMessage(5204, LogLevel.Information, "Stopping HTTP server")]
     public static partial void Stopping(ILogger logger);

@@ -27,7 +27,7 @@ namespace Consul.Fast.Daemon.Server;
 internal sealed record ServerDependencies(
     AgentConfig Config, LocalPool Lan, IGossipPool? Wan, Func<string> MasterToken, ClusterIdentity Cluster, TlsContext Tls,
     Func<string> ReplicationToken, TimerWheel Timers, TimeProvider Time, MetricsRegistry Metrics, ILoggerFactory Loggers, INetwork Network,
-    Func<ILogStore, ILogStore>? WrapLog, Action<MethodTable> AddRenewalMethods);
+    Func<ILogStore, ILogStore>? WrapLog, Action<MethodTable> AddRenewalMethods, ReplyBudget Replies);
 
 /// <summary>The immutable context that a server's services and leader routines are built from. It is complete before any of them.</summary>
 internal sealed class ServerContext(

@@ -38,7 +38,7 @@ internal sealed record ServerNetwork(
             IdleStreamsMax = PoolIdleStreams,
             IdleTime = PoolIdleTime,
             Yamux = PoolYamux,
-            Replies = MemoryBudget.Replies,
+            Replies = agent.Replies,
         };
         var pool = new RpcPool(dialer, settings, agent.Timers, agent.Loggers.CreateLogger("agent.server.rpc"));
         var wanMap = new WanMap(agent.Wan, datacenter);

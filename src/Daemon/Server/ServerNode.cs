@@ -126,7 +126,7 @@ internal sealed class ServerNode : IAgentRole
         Sampler = CreateSampler();
         RpcRegistry registry = methods.OnWire(routed.Others, time, Sampler, Overload);
         RpcRegistry insecure = InsecureServices.CreateRegistry(server, routed.Others, autoConfig, audit);
-        _port = new RpcPort(config, registry, insecure, routed.Others.Snapshots, raft, grpc, tls, timers, metrics, loggers);
+        _port = new RpcPort(config, registry, insecure, routed.Others.Snapshots, raft, grpc, agent.Replies, tls, timers, metrics, loggers);
         _gauges = new ServerGauges(server, leadership.Sessions, lan, raft.Storage.Log, metrics, server.Logger);
         _diskGauges = new DiskGauges(config.Node.DevMode ? "" : config.Node.DataDir, metrics, time);
         _leave = new LeaveSequence(raft.Node, network.Servers, server.Readiness, config.Node.Id, time, server.Logger);

@@ -11,8 +11,9 @@ namespace Consul.Fast.Net.Rpc;
 /// Each connection may exceed the budget by one part that it sends and by one reply that it receives, so that it never depends on a
 /// connection that has stalled.
 /// </remarks>
-/// <param name="bytesMax">The budget, which is also the size of the largest reply that the agent can receive.</param>
-public sealed class ReplyBudget(long bytesMax)
+/// <param name="bytesMax">The budget while nothing else needs the memory.</param>
+/// <param name="getFreeBytes">Returns the size to which other users of the memory reduce the budget; null if there are none.</param>
+public sealed class ReplyBudget(long bytesMax, Func<long>? getFreeBytes = null)
 {
     /// <summary>A reply of up to this size is not counted and never waits. It needs less memory than its blocking query does.</summary>
     public const int SmallMax = 8 * 1024;
@@ -37,7 +38,8 @@ public sealed class ReplyBudget(long bytesMax)
     {
     }
 
-    public long BytesMax => bytesMax;
+    /// <summary>The current budget, which is also the size of the largest reply that the agent can receive.</summary>
+    public long BytesMax => getFreeBytes is null ? bytesMax : Math.Min(bytesMax, getFreeBytes());
 
     /// <summary>The bytes that are counted now.</summary>
     public long Held => Volatile.Read(ref _held);
@@ -45,7 +47,7 @@ public sealed class ReplyBudget(long bytesMax)
     /// <summary>The error for a reply that is larger than the whole budget.</summary>
     internal string ExceededError => string.Create(
         CultureInfo.InvariantCulture,
-        $"the reply is larger than the {bytesMax >> 20} MiB of memory that an agent on its route has for replies{Remedy}");
+        $"the reply is larger than the {BytesMax >> 20} MiB of memory that an agent on its route has for replies{Remedy}");
 
     /// <summary>Guards all <see cref="ReceiveShare"/>s and their leases, <see cref="ReceivedBytes"/> and <see cref="Waiting"/>.</summary>
     internal Lock ReceiveGate { get; } = new();
@@ -74,7 +76,7 @@ public sealed class ReplyBudget(long bytesMax)
     /// </summary>
     public bool TryRetainResult(long bytes)
     {
-        if (Interlocked.Add(ref _resultBytes, bytes) - bytes < 2 * bytesMax) return true;
+        if (Interlocked.Add(ref _resultBytes, bytes) - bytes < 2 * BytesMax) return true;
         ReleaseResult(bytes);
         return false;
     }

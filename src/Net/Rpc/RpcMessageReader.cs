@@ -188,7 +188,7 @@ public sealed class RpcMessageReader(PipeReader input, Func<long, bool>? reserve
         int length = checked((pieces.Count * PieceBytes) + _gatheredCount);
         // The pool rounds up to a power of two, which pays only for an array that it retains.
         byte[] whole = length <= BufferPool.Shared.RetainedBytesMax / 2
-            ? BufferPool.Shared.Rent(length) : GC.AllocateUninitializedArray<byte>(length);
+            ? BufferPool.Shared.Rent(length) : BufferMemory.Allocate(length);
         for (int i = 0; i < pieces.Count; i++) pieces[i].CopyTo(whole, i * PieceBytes);
         _gathered.AsSpan(0, _gatheredCount).CopyTo(whole.AsSpan(pieces.Count * PieceBytes));
         ReturnGathered();

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
+using System.Text;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Http;
 using Consul.Fast.Daemon.Tests.Pools;
@@ -16,8 +17,13 @@ public sealed class HttpsMemoryTests : IDisposable
     private const string Watch = "/v1/body?index=1";
     private const int Large = 300_000;
 
-    /// <summary>Has two slots, and space for four HTTP/2 or six HTTP/1 connections, or for two waiting HTTP/2 bodies.</summary>
-    private static readonly HttpOptions s_small = new() { LimitsTlsConnections = true, Memory = new MemoryBudget(1 << 20) };
+    /// <summary>OpenSSL's share of a 2 MiB server has space for this many connections.</summary>
+    private const int Fitting = 12;
+
+    private static readonly string s_largeText = string.Join(',', Enumerable.Range(0, 20_000));
+
+    /// <summary>Has two slots, space for two waiting HTTP/2 bodies, and lets one connection send large records.</summary>
+    private readonly HttpOptions _small = new() { LimitsTlsConnections = true, Memory = new(new MemoryBudget(2 << 20), static () => 0) };
 
     private readonly TestCa _ca = new();
     private readonly X509Certificate2 _certificate;
@@ -41,12 +47,12 @@ public sealed class HttpsMemoryTests : IDisposable
     }
 
     [Theory]
-    [InlineData("1.1", 6)]
-    [InlineData("2.0", 4)]
-    public async Task Excess_connections_serve_one_request_but_no_watch(string version, int fitting)
+    [InlineData("1.1")]
+    [InlineData("2.0")]
+    public async Task Excess_connections_serve_one_request_but_no_watch(string version)
     {
-        await using HttpTestServer server = await StartAsync(s_small);
-        HttpClient[] lasting = await FillAsync(server, version, fitting);
+        await using HttpTestServer server = await StartAsync(_small);
+        HttpClient[] lasting = await FillAsync(server, version, Fitting);
 
         // More than there are slots, so each of these connections must be closed.
         for (int i = 0; i < 3; i++)
@@ -66,23 +72,18 @@ public sealed class HttpsMemoryTests : IDisposable
     [InlineData("2.0")]
     public async Task Excess_connection_without_a_request_is_closed(string version)
     {
-        await using HttpTestServer server = await StartAsync(s_small with { Http = new() { ReadHeaderTimeout = TimeSpan.FromHours(1) } });
-        await FillAsync(server, "2.0", 4);
-        await using var idle = new SslStream(new NetworkStream(await server.ConnectAsync(), ownsSocket: true));
-        SslClientAuthenticationOptions options = CreateTlsOptions();
-        options.ApplicationProtocols = [version == "2.0" ? SslApplicationProtocol.Http2 : SslApplicationProtocol.Http11];
-        await idle.AuthenticateAsClientAsync(options);
+        await using HttpTestServer server = await StartAsync(_small with { Http = new() { ReadHeaderTimeout = TimeSpan.FromHours(1) } });
+        await FillAsync(server, "2.0", Fitting);
+        await using SslStream idle = await OpenAsync(server, version);
         if (version == "2.0") await idle.WriteAsync(RawHttp2.Opening);
 
-        Exception? error = await Record.ExceptionAsync(() => idle.CopyToAsync(Stream.Null).WaitAsync(Until.Deadline));
-
-        Assert.True(error is null or IOException, $"{error}");
+        await AssertClosesAsync(idle);
     }
 
     [Fact]
     public async Task Silent_connections_and_failed_handshakes_hold_no_slot()
     {
-        await using HttpTestServer server = await StartAsync(s_small with { Limits = new() { HttpsHandshakeTimeout = TimeSpan.Zero } });
+        await using HttpTestServer server = await StartAsync(_small with { Limits = new() { HttpsHandshakeTimeout = TimeSpan.Zero } });
         using Socket first = await server.ConnectAsync(), second = await server.ConnectAsync();
         for (int i = 0; i < 3; i++)
         {
@@ -106,8 +107,8 @@ public sealed class HttpsMemoryTests : IDisposable
     [Fact]
     public async Task Large_upload_counts_against_later_connections()
     {
-        await using HttpTestServer server = await StartAsync(s_small);
-        HttpClient[] lasting = await FillAsync(server, "2.0", 3);
+        await using HttpTestServer server = await StartAsync(_small);
+        HttpClient[] lasting = await FillAsync(server, "2.0", Fitting - 1);
 
         Assert.Equal(200, (await SendAsync(lasting[0], "/v1/body", Large)).Status);
 
@@ -115,20 +116,71 @@ public sealed class HttpsMemoryTests : IDisposable
     }
 
     [Fact]
-    public void Connections_get_the_memory_that_the_kv_store_leaves()
+    public async Task Uploads_beyond_the_memory_close_only_silent_connections()
     {
-        const long MiB = 1 << 20;
-        var options = new HttpOptions { Memory = new MemoryBudget(150 * MiB) };
-        long Get(long storeMiB) => (options with { KvStoreBytes = () => storeMiB * MiB }).ConnectionBytes / MiB;
+        await using HttpTestServer server = await StartAsync(_small);
+        await using SslStream silent = await OpenAsync(server, "1.1");
+        await silent.WriteAsync("GET / HTTP/1.1\r\nHost: test\r\n\r\n"u8.ToArray());
+        await silent.ReadExactlyAsync(new byte[1]);
+        HttpClient[] lasting = await FillAsync(server, "2.0", Fitting - 1);
 
-        Assert.Equal((130, 74, 37), (Get(0), Get(56), Get(140)));
+        Assert.All(
+            await Task.WhenAll(lasting[^3..].Select(static client => SendAsync(client, "/v1/body", Large))),
+            static response => Assert.Equal(200, response.Status));
+
+        await AssertClosesAsync(silent);
+        Assert.Single(_log.Lines, static line => line.Contains("silent for the longest", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Growing_kv_store_takes_the_memory_of_connections()
+    {
+        // The connections and watches take 12.5 of 14 MiB, which the store reduces to 10.
+        long storeBytes = 0;
+        var memory = new RequestMemory(new MemoryBudget(40 << 20), () => Volatile.Read(ref storeBytes));
+        await using HttpTestServer server = await StartAsync(_small with { Memory = memory });
+        await FillAsync(server, "2.0", 80);
+        for (int i = 0; i < 1050; i++) Assert.True(memory.AddWatch(watchesMax: 1050));
+
+        Volatile.Write(ref storeBytes, 12 << 20);
+
+        await Until.True(() => !memory.IsOverdrawn);
+        Assert.Single(_log.Lines, static line => line.Contains("silent for the longest", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("1.1")]
+    [InlineData("2.0")]
+    public async Task Large_response_is_whole_in_large_and_in_small_records(string version)
+    {
+        await using HttpTestServer server = await StartAsync(_small);
+
+        foreach (HttpClient client in await FillAsync(server, version, 3))
+            Assert.Equal((200, s_largeText), await SendAsync(client, "/v1/text"));
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("gzip")]
+    public async Task Many_http2_watchers_get_their_own_bodies_in_small_pieces(string? encoding)
+    {
+        await using HttpTestServer server = await StartAsync(_small);
+        HttpClient client = (await FillAsync(server, "2.0", 1))[0];
+        for (int i = 0; i < 1000; i++) Assert.True(_small.Memory.AddWatch(long.MaxValue));
+        if (encoding is not null) client.DefaultRequestHeaders.Add("Accept-Encoding", encoding);
+
+        await Task.WhenAll(Enumerable.Range(0, 50).Select(async i =>
+        {
+            byte[] body = await client.GetByteArrayAsync(new Uri($"/v1/text?index={i % 7}", UriKind.Relative));
+            Assert.Equal($"{i % 7}{s_largeText}", Encoding.ASCII.GetString((encoding is null ? body : GzipBody.Unpack(body)).Span));
+        }));
     }
 
     [Fact]
     public async Task Connections_stay_open_without_the_limit()
     {
-        await using HttpTestServer server = await StartAsync(s_small with { LimitsTlsConnections = false });
-        await FillAsync(server, "2.0", 5);
+        await using HttpTestServer server = await StartAsync(_small with { LimitsTlsConnections = false });
+        await FillAsync(server, "2.0", Fitting + 1);
     }
 
     /// <summary>The waiting streams must not use up the connection's window.</summary>
@@ -155,7 +207,7 @@ public sealed class HttpsMemoryTests : IDisposable
         var time = new TimerCountingTime();
         var finish = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _handlerMayEnd = finish.Task;
-        await using HttpTestServer server = await StartAsync(s_small with { Bodies = new BodyQueue(1000, Large, time) });
+        await using HttpTestServer server = await StartAsync(_small with { Bodies = new BodyQueue(1000, Large, time) });
         HttpClient client = Connect(server, "2.0");
 
         Task<(int Status, string)>[] writes = [.. Enumerable.Range(0, 4).Select(_ => SendAsync(client, "/v1/body", Large))];
@@ -173,6 +225,21 @@ public sealed class HttpsMemoryTests : IDisposable
         return ((int)response.StatusCode, await response.Content.ReadAsStringAsync());
     }
 
+    private static async Task AssertClosesAsync(SslStream stream)
+    {
+        Exception? error = await Record.ExceptionAsync(() => stream.CopyToAsync(Stream.Null).WaitAsync(Until.Deadline));
+        Assert.True(error is null or IOException, $"{error}");
+    }
+
+    private async Task<SslStream> OpenAsync(HttpTestServer server, string version)
+    {
+        var stream = new SslStream(new NetworkStream(await server.ConnectAsync(), ownsSocket: true));
+        SslClientAuthenticationOptions options = CreateTlsOptions();
+        options.ApplicationProtocols = [version == "2.0" ? SslApplicationProtocol.Http2 : SslApplicationProtocol.Http11];
+        await stream.AuthenticateAsClientAsync(options);
+        return stream;
+    }
+
     private async Task<HttpClient[]> FillAsync(HttpTestServer server, string version, int count)
     {
         HttpClient[] clients = [.. Enumerable.Range(0, count).Select(_ => Connect(server, version))];
@@ -181,7 +248,15 @@ public sealed class HttpsMemoryTests : IDisposable
     }
 
     private Task<HttpTestServer> StartAsync(HttpOptions options) => HttpTestServer.StartAsync(
-        routes => routes.Add("/v1/body", "GET,PUT", HandleAsync),
+        routes =>
+        {
+            routes.Add("/v1/body", "GET,PUT", HandleAsync);
+            routes.Add("/v1/text", "GET", static exchange =>
+            {
+                exchange.Text(200, exchange.Query.Get("index") + s_largeText);
+                return default;
+            });
+        },
         options with { Listeners = [new HttpListenAddress { EndPoint = new IPEndPoint(IPAddress.Loopback, 0), IsEncrypted = true }] },
         _log, tls: _files.Load());
 

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.Json;
+using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Http;
 using Consul.Fast.Daemon.Http.Routing;
 
@@ -20,14 +21,14 @@ public sealed class LargeJsonTests
     [InlineData(ResultOrigin.Remote, 64)]
     public async Task Body_is_the_same_with_any_budget(ResultOrigin origin, int budgetMiB)
     {
-        var budget = new ReplyBudget(budgetMiB * MiB);
-        await using HttpTestServer server = await StartAsync(budget, origin);
+        RequestMemory memory = CreateMemory(budgetMiB);
+        await using HttpTestServer server = await StartAsync(memory, origin);
 
         RawResponse response = await server.GetRawAsync("/v1/list");
 
         Assert.Equal(200, response.Status);
         Assert.True(response.Body == $"[\"{string.Join("\",\"", s_rows)}\"]");
-        await Until.True(() => budget.Held == 0, "the budget is free");
+        await Until.True(() => memory.Replies.Held == 0, "the budget is free");
     }
 
     [Theory]
@@ -35,9 +36,9 @@ public sealed class LargeJsonTests
     [InlineData(ResultOrigin.Remote, HttpStatusCode.TooManyRequests)]
     public async Task Only_relayed_results_are_rejected_beside_slow_readers(ResultOrigin origin, HttpStatusCode expected)
     {
-        var budget = new ReplyBudget(MiB);
-        await using HttpTestServer server = await StartAsync(budget, origin);
-        Assert.True(budget.TryRetainResult(2 * MiB));
+        RequestMemory memory = CreateMemory(budgetMiB: 1);
+        await using HttpTestServer server = await StartAsync(memory, origin);
+        Assert.True(memory.Replies.TryRetainResult(2 * MiB));
 
         using HttpResponseMessage response = await server.Client.GetAsync(new Uri("/v1/list", UriKind.Relative));
 
@@ -50,21 +51,23 @@ public sealed class LargeJsonTests
     [InlineData("PUT", 200_000, 200)]
     public async Task Only_large_bodies_of_reads_are_rejected_beside_slow_readers(string method, int length, int expected)
     {
-        var budget = new ReplyBudget(MiB);
+        RequestMemory memory = CreateMemory(budgetMiB: 1);
         await using HttpTestServer server = await HttpTestServer.StartAsync(
             routes => routes.Add("/v1/text", "GET,PUT", exchange =>
             {
                 exchange.Text(200, new string('x', length));
                 return default;
             }),
-            new HttpOptions { Replies = budget });
+            new HttpOptions { Memory = memory });
         for (int i = 0; i < 20; i++) Assert.Equal(200, (await server.SendRawAsync(method, "/v1/text")).Status);
-        Assert.True(budget.TryRetainResult(2 * MiB));
+        Assert.True(memory.Replies.TryRetainResult(2 * MiB));
 
         Assert.Equal(expected, (await server.SendRawAsync(method, "/v1/text")).Status);
     }
 
-    private static Task<HttpTestServer> StartAsync(ReplyBudget budget, ResultOrigin origin)
+    private static RequestMemory CreateMemory(int budgetMiB) => new(new MemoryBudget(5L * budgetMiB * MiB));
+
+    private static Task<HttpTestServer> StartAsync(RequestMemory memory, ResultOrigin origin)
     {
         var cache = new JsonListCache<string>(new ResponseCacheBudget(), Write, ReferenceEquals);
         var read = new BlockingRead<int, string[]>(
@@ -72,7 +75,7 @@ public sealed class LargeJsonTests
             (response, _, rows) => cache.SendAsync(response, "list", rows));
         return HttpTestServer.StartAsync(
             routes => routes.Add("/v1/list", "GET", exchange => read.ServeAsync(exchange, 0, isBlocking: false)),
-            new HttpOptions { Replies = budget });
+            new HttpOptions { Memory = memory });
     }
 
     private static void Write(Utf8JsonWriter writer, IReadOnlyList<string> rows)

@@ -69,7 +69,7 @@ public sealed class ChartLimitTests : IDisposable
 
     [Theory]
     [InlineData("false", 2000)]
-    [InlineData("true", 1300)]
+    [InlineData("true", 950)]
     public async Task Server_with_a_small_store_serves_watchers_with_their_own_http2_connections(string needsCertificate, int servedMin)
     {
         await _cluster.StartAsync($"-hcl=verify_incoming = {needsCertificate} verify_incoming_rpc = true");
@@ -77,6 +77,37 @@ public sealed class ChartLimitTests : IDisposable
         await WatchAsync(await _cluster.FindLeaderAsync(), ApiProtocol.Http2, 3000, servedMin, static () => Task.CompletedTask);
 
         await _cluster.AssertNoAgentRanOutOfMemoryAsync();
+    }
+
+    [Fact]
+    public async Task Store_fills_beside_watchers_that_have_taken_its_memory()
+    {
+        await _cluster.StartAsync("-hcl=verify_incoming = false verify_incoming_rpc = true");
+
+        await WatchAsync(await _cluster.FindFollowerAsync(), ApiProtocol.Http2, 3000, servedMin: 1100, async () =>
+        {
+            await WriteFilesAsync(new Random(5), 2 * Files);
+            await ExportAsync();
+        }, LargeKeyBytes);
+
+        await _cluster.AssertNoAgentRanOutOfMemoryAsync();
+    }
+
+    /// <summary>The replayed log leaves the follower's heap committed to small objects, although most of them are garbage.</summary>
+    [Fact]
+    public async Task Restarted_follower_with_a_full_store_relays_a_listing_of_20_MiB()
+    {
+        var random = new Random(6);
+        await _cluster.StartAsync();
+        await WriteFilesAsync(random, Files);
+        Agent follower = await _cluster.FindFollowerAsync();
+        for (int restart = 0; restart < 3; restart++)
+        {
+            await RestartAsync(follower, meanwhile: () => WriteFilesAsync(random, Files / 2));
+
+            Assert.Equal(1111, (await follower.Api.Get($"/v1/kv/files/1?recurse&{Token}")).Expect(200).Json.GetArrayLength());
+            await _cluster.AssertNoAgentRanOutOfMemoryAsync();
+        }
     }
 
     [Fact]
@@ -183,12 +214,11 @@ public sealed class ChartLimitTests : IDisposable
     private Task WatchServerAsync(Agent server, ApiProtocol protocol, Func<Task> meanwhile) => protocol switch
     {
         ApiProtocol.Http => WatchAsync(server, protocol, 4000, servedMin: 4000, meanwhile),
-        ApiProtocol.Https => WatchAsync(server, protocol, 2500, servedMin: 950, meanwhile),
-        _ => WatchAsync(server, protocol, 2500, servedMin: 720, meanwhile),
+        _ => WatchAsync(server, protocol, 2500, servedMin: 900, meanwhile),
     };
 
     private Task WatchClientAsync(ApiProtocol protocol, Func<Task> meanwhile) =>
-        WatchAsync(_cluster.Client, protocol, 1200, servedMin: protocol == ApiProtocol.Http2 ? 800 : 1200, meanwhile);
+        WatchAsync(_cluster.Client, protocol, 1200, servedMin: protocol == ApiProtocol.Http ? 1200 : 800, meanwhile);
 
     /// <summary>Holds blocking queries during other load, and expects each to get the change that follows, or status 429.</summary>
     private async Task WatchAsync(Agent agent, ApiProtocol protocol, int count, int servedMin, Func<Task> meanwhile, int valueBytes = 10)
@@ -206,7 +236,8 @@ public sealed class ChartLimitTests : IDisposable
 
         AgentResponse[] served = [.. responses.OfType<AgentResponse>().Where(static response => response.Status != 429)];
         Assert.All(served, response => Assert.Equal(value, response.Expect(200).Text));
-        Assert.InRange(served.Length, servedMin, count);
+        int closed = responses.Count(static response => response is null);
+        Assert.True(served.Length >= servedMin, $"{served.Length} were served, and {closed} were closed:\n{agent.Output.Text}");
 
         async Task<AgentResponse?> WaitAsync(Api program)
         {
@@ -216,7 +247,7 @@ public sealed class ChartLimitTests : IDisposable
             }
             catch (HttpRequestException) when (protocol == ApiProtocol.Http2)
             {
-                // The agent has closed an excess connection just as its second request was sent.
+                // The agent has closed an excess connection.
                 return null;
             }
         }

@@ -43,6 +43,20 @@ public sealed class ReceiveShareTests
         await third.InTimeAsync();
     }
 
+    [Fact]
+    public async Task Read_does_not_wait_forever_for_a_budget_that_has_shrunk()
+    {
+        long free = MiB;
+        var share = new ReceiveShare(new ReplyBudget(MiB, () => free));
+        ReceiveLease first = await share.ReserveAsync(MiB, CancellationToken.None);
+        Task<ReceiveLease> second = share.ReserveAsync(MiB, CancellationToken.None);
+
+        free = MiB / 4;
+        first.Release();
+
+        await second.InTimeAsync();
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

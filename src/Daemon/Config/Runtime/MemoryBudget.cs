@@ -5,8 +5,9 @@ namespace Consul.Fast.Daemon.Config.Runtime;
 /// more memory gains little.
 /// </summary>
 /// <remarks>
-/// The shares add up to more than the limit. Each stops one runaway consumer, and no deployment fills all at once. They do not depend on
-/// the measured heap: only a full GC knows it, it omits TLS buffers, and the leader cannot see a follower's.
+/// The large consumers, which are the KV store, watches, HTTPS connections and replies, have a common bound in <see cref="RequestMemory"/>.
+/// The shares of the caches come on top: each stops one runaway consumer, and no deployment fills them all. No share depends on the
+/// measured heap: only a full GC knows it, it omits TLS buffers, and the leader cannot see a follower's.
 /// </remarks>
 /// <param name="LimitBytes">The heap hard limit, or the host's memory if there is none.</param>
 internal sealed record MemoryBudget(long LimitBytes)
@@ -28,14 +29,14 @@ internal sealed record MemoryBudget(long LimitBytes)
 
     private const long MiB = 1 << 20;
 
-    /// <summary>The memory of a small agent that has no data and no connections.</summary>
-    private const long BaseBytes = 20 * MiB;
+    /// <summary>The heap of a small agent that has no data and no connections.</summary>
+    private const long BaseBytes = 16 * MiB;
+
+    /// <summary>The private memory of such an agent outside its heap.</summary>
+    private const long NativeBaseBytes = 4 * MiB;
 
     /// <summary>The budget of this process.</summary>
     public static MemoryBudget Process { get; } = new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
-
-    /// <summary>Counts the large replies and responses of this process.</summary>
-    public static ReplyBudget Replies { get; } = new(Process.ReplyBytes);
 
     // Every agent
 
@@ -52,8 +53,23 @@ internal sealed record MemoryBudget(long LimitBytes)
     /// <summary>The bytes that one HTTP connection receives before a handler reads them.</summary>
     public int ReadAheadBytes => (int)Share(2048, max: MiB);
 
+    /// <summary>The blocking queries and streams over HTTP.</summary>
+    public long WatchesBytes => Share(3);
+
+    /// <summary>By this much, open connections may exceed <see cref="GetConnectionBytes"/> before some are closed.</summary>
+    public long ConnectionOverdraftBytes => Share(32);
+
     /// <summary>The HTTPS connections that are in their handshake, or that serve only one request.</summary>
-    public long TlsHandshakeBytes => Share(8);
+    public long TlsHandshakeBytes => Share(16);
+
+    /// <summary>
+    /// OpenSSL's memory for the HTTPS connections that stay open. The GC may fill the whole limit with garbage, so this must fit in the
+    /// quarter of a container that the limit omits, beside the native third of the handshakes.
+    /// </summary>
+    public long TlsConnectionBytes => Math.Max(Share(3) - NativeBaseBytes - (TlsHandshakeBytes / 3), Share(8));
+
+    /// <summary>The use of <see cref="TlsConnectionBytes"/> up to which connections get buffers for large TLS records.</summary>
+    public long TlsLargeRecordBytes => Math.Max(Share(32), (LimitBytes - (256 * MiB)) / 4);
 
     public long AgentCacheBytes => Share(8, max: 64 * MiB);
 
@@ -111,17 +127,23 @@ internal sealed record MemoryBudget(long LimitBytes)
     /// <summary>Returns the KV store's limit for a value of <see cref="LimitConfig.KvMaxStoreSize"/>; 0 if there is none.</summary>
     public long GetKvStoreLimit(long configured) => configured == 0 ? KvStoreBytes : Math.Max(configured, 0);
 
-    /// <summary>Returns the number of blocking queries and streams over HTTP, which may use a third of the limit.</summary>
-    public long GetWatches(bool isServer) => Share(3) / (isServer ? ServerWatchBytes : ClientWatchBytes);
+    /// <summary>Returns the number of blocking queries and streams over HTTP.</summary>
+    public long GetWatches(bool isServer) => WatchesBytes / GetWatchBytes(isServer);
+
+    public static int GetWatchBytes(bool isServer) => isServer ? ServerWatchBytes : ClientWatchBytes;
 
     /// <summary>Exceeds <see cref="GetWatches"/>, so that a program that leaks them leaves connections for other requests.</summary>
     public long GetLoopbackConnections(bool isServer) => Math.Min(GetWatches(isServer) + (Share(64) / IdleConnectionBytes), 10_000);
 
     /// <summary>
-    /// Returns the memory for HTTPS connections, which is all that the KV store leaves. It can be that much because a third of their
-    /// memory is outside the heap, in the quarter of a container that the limit omits.
+    /// Returns the heap for HTTPS connections and watches together. It leaves a quarter of the limit free, because the GC cannot keep up
+    /// with writes in a heap that is fuller.
     /// </summary>
-    public long GetConnectionBytes(long kvStoreBytes) => Math.Max(LimitBytes - BaseBytes - kvStoreBytes, Share(4));
+    public long GetConnectionBytes(long kvStoreBytes) => Math.Max(LimitBytes - BaseBytes - kvStoreBytes - Share(4), Share(4));
+
+    /// <summary>Returns the heap for replies, or for request bodies that wait: half of what is free, because decoding doubles it.</summary>
+    /// <param name="usedBytes">The KV store, the watches and the HTTPS connections.</param>
+    public long GetTransferBytes(long usedBytes) => Math.Max((LimitBytes - BaseBytes - usedBytes) / 2, Share(16));
 
     private long Share(int divisor, long max = long.MaxValue) => Math.Min(LimitBytes / divisor, max);
 }

@@ -71,15 +71,13 @@ internal static class GzipBody
         return body.GetBuffer().AsMemory(0, (int)body.Length);
     }
 
-    /// <summary>
-    /// Compresses a body, reusing the previous result if the body is identical. Blocking queries woken by the same change arrive
-    /// consecutively with the same body.
-    /// </summary>
+    /// <summary>Compresses a body, reusing the previous result if the body is identical.</summary>
     public static Task<byte[]> CompressSharedAsync(ReadOnlySpan<byte> body)
     {
-        if (s_last.TryGetTarget(out Compressed? last) && !last.Gzip.WaitAsync().IsFaulted && body.SequenceEqual(last.Body))
+        byte[] shared = SharedBodies.Get(body);
+        if (s_last.TryGetTarget(out Compressed? last) && last.Body == shared && !last.Gzip.WaitAsync().IsFaulted)
             return last.Gzip.WaitAsync();
-        var next = new Compressed(body.ToArray(), new SharedBytes());
+        var next = new Compressed(shared, new SharedBytes());
         s_last.SetTarget(next);
         _ = FillAsync(next);
         return next.Gzip.WaitAsync();

@@ -49,6 +49,7 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
     private readonly Pipe _input = new(s_input);
     private NetworkStream? _encrypted;
     private SslStream? _stream;
+    private Stream? _output;
     private TlsConnectionLimiter.Permit? _permit;
     private Task _receiving = Task.CompletedTask;
 
@@ -80,7 +81,7 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
 
     MemoryPool<byte> IMemoryPoolFeature.MemoryPool => PinnedBlockPool.Small;
 
-    private SslStream Decrypted => _stream ?? throw new InvalidOperationException("the TLS handshake has not completed");
+    private Stream Output => _output ?? throw new InvalidOperationException("the TLS handshake has not completed");
 
     Task<X509Certificate2?> ITlsConnectionFeature.GetClientCertificateAsync(CancellationToken cancellationToken) =>
         Task.FromResult(((ITlsConnectionFeature)this).ClientCertificate);
@@ -110,6 +111,7 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
         TlsOutcome outcome = await handshake.RunAsync(_encrypted!, CancellationToken.None);
         if (outcome.Stream is null) return _deadline.IsCancellationRequested ? TlsHandshake.TimedOut : outcome.Failure;
         _stream = outcome.Stream;
+        _output = _permit is null ? _stream : new TlsRecordWriter(_stream, _permit);
         IsHttp2 = outcome.Info!.Alpn == "h2";
         _permit?.NoteHandshake(IsHttp2, hasCertificate: outcome.Info.PeerCertificate is not null);
         // Kestrel would wait for the preface as long as for a request on an idle connection.
@@ -130,7 +132,7 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
 
     public override (IRequestSource Source, ResponseWriter Output) OpenDirect(SocketPoller poller)
     {
-        var output = new ResponseWriter(Socket, Decrypted);
+        var output = new ResponseWriter(Socket, Output);
         _closed.Token.UnsafeRegister(static state => ((ResponseWriter)state!).MarkAborted(), output);
         return (new DecryptedSource(_input.Reader, _inputEnded), output);
     }
@@ -159,7 +161,7 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
 
     protected override IDuplexPipe HandOver()
     {
-        IDuplexPipe unread = new DuplexPipe(_input.Reader, new HttpsWriter(PipeWriter.Create(Decrypted, s_output), this));
+        IDuplexPipe unread = new DuplexPipe(_input.Reader, new HttpsWriter(PipeWriter.Create(Output, s_output), this));
         if (!Unread.IsEmpty) unread = new ResumedTransport(Unread, unread);
         Http1Reader? http1 = IsHttp2 ? null : new Http1Reader(unread.Input, Deadline, _inputEnded.Token);
         var transport = new FairTransport(http1 ?? unread.Input, unread.Output, Socket);
@@ -173,7 +175,7 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
     {
         try
         {
-            _permit = await limiter.EnterAsync(_closed.Token);
+            _permit = await limiter.EnterAsync(this, _closed.Token);
             return true;
         }
         catch (OperationCanceledException)
@@ -208,7 +210,7 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
                 int count = await stream.ReadAsync(input.GetMemory());
                 if (count == 0) break;
                 if (prefaceLeft > 0 && (prefaceLeft -= count) <= 0) _deadline.CancelAfter(Timeout.InfiniteTimeSpan);
-                if (count >= PinnedBlockPool.SmallBlock) _permit?.NoteLargeRecord();
+                _permit?.NoteInput(isLarge: count >= PinnedBlockPool.SmallBlock);
                 input.Advance(count);
                 FlushResult flushed = await input.FlushAsync();
                 if (flushed.IsCompleted || flushed.IsCanceled) break;

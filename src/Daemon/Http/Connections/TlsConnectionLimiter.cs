@@ -1,13 +1,16 @@
+using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Net;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Http;
 
-/// <summary>Limits the memory of all HTTPS connections together, much of which is outside the heap. Thread safe.</summary>
+/// <summary>Limits the memory of all HTTPS connections together, in the heap and in OpenSSL. Thread safe.</summary>
 /// <remarks>
-/// A connection waits for one of a few slots before its handshake. Afterwards it gives the slot back and stays open, if
-/// <see cref="HttpOptions.ConnectionBytes"/> has space for it. Otherwise it is temporary: it keeps the slot, holds no watch, and is closed
-/// after its first request. Leaked connections therefore never lock out a health check or a session renewal.
+/// <para>A connection waits for one of a few slots before its handshake. Afterwards it gives the slot back and stays open, if there is
+/// memory for it. Otherwise it is temporary: it keeps the slot, holds no watch, and is closed after its first request. Leaked connections
+/// therefore never lock out a health check or a session renewal.</para>
+/// <para>Open connections and the KV store can grow later. If they then exceed the memory, the connections that have been silent for the
+/// longest are closed, because those are not sending a write.</para>
 /// </remarks>
 #pragma warning disable CA1001 // A SemaphoreSlim without a wait handle needs no disposal.
 internal sealed class TlsConnectionLimiter(HttpApplication application, ILogger logger, TimeProvider time)
@@ -16,73 +19,149 @@ internal sealed class TlsConnectionLimiter(HttpApplication application, ILogger 
     public const string Rejection = "too many HTTPS connections for this agent's memory; close those that are unused, send several "
         + "blocking queries over one HTTP/2 connection, or give the agent more memory";
 
-    /// <summary>An HTTP/1 connection with its request, including about 21 KiB in OpenSSL.</summary>
-    private const int Http1Bytes = 40 << 10;
+    /// <summary>A connection's part of the heap, without a request.</summary>
+    private const int Http1HeapBytes = 9 << 10, Http2HeapBytes = 28 << 10;
 
-    /// <summary>An HTTP/2 connection with one stream. A handshake needs as much.</summary>
-    private const int Http2Bytes = 64 << 10;
+    /// <summary>OpenSSL's memory for a connection, and for a client certificate.</summary>
+    private const int TlsBytes = 21 << 10, CertificateBytes = 24 << 10;
 
-    /// <summary>OpenSSL needs about 24 KiB for a client certificate. Memory outside the heap is scarcer, so it counts more.</summary>
-    private const int CertificateBytes = 32 << 10;
+    /// <summary>OpenSSL's buffers grow by this much for a large record, and keep that size.</summary>
+    private const int LargeInputBytes = 24 << 10, LargeOutputBytes = 48 << 10;
 
-    /// <summary>OpenSSL's input buffer grows by this much for a large record, and keeps that size.</summary>
-    private const int LargeRecordBytes = 24 << 10;
+    private const int HandshakeBytes = 64 << 10;
 
-    private readonly SemaphoreSlim _slots = new((int)(application.Options.Memory.TlsHandshakeBytes / Http2Bytes));
+    /// <summary>Writes cannot fill the free quarter of the heap in this time.</summary>
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(100);
+
+    private readonly RequestMemory _memory = application.Options.Memory;
+    private readonly SemaphoreSlim _slots = new((int)(application.Options.Memory.Budget.TlsHandshakeBytes / HandshakeBytes));
     private readonly LogThrottle _shortageLog = LogThrottle.OncePer(TimeSpan.FromMinutes(1), time);
-    private long _bytes;
+    private readonly LogThrottle _evictionLog = LogThrottle.OncePer(TimeSpan.FromMinutes(1), time);
+    private readonly TimeProvider _time = time;
+    private readonly ILogger _logger = logger;
+
+    // Guards the following fields, and the sizes in the permits.
+    private readonly Lock _gate = new();
+    private readonly HashSet<Permit> _lasting = [];
+    private long _tlsBytes;
+    private bool _isChecking;
 
     /// <summary>Waits for a slot. Returns null if HTTPS connections are not limited.</summary>
-    public async Task<Permit?> EnterAsync(CancellationToken cancellation)
+    public async Task<Permit?> EnterAsync(HttpsConnection connection, CancellationToken cancellation)
     {
         if (!application.Options.LimitsTlsConnections) return null;
         await _slots.WaitAsync(cancellation);
-        return new Permit(this);
+        return new Permit(this, connection);
     }
 
-    private bool TryExchangeSlot(int bytes)
+    private async Task CheckWhileNeededAsync()
     {
-        long limit = application.Options.ConnectionBytes;
-        if (Interlocked.Add(ref _bytes, bytes) <= limit)
+        for (bool isNeeded = true; isNeeded;)
         {
-            _slots.Release();
-            return true;
+            await Task.Delay(CheckInterval, _time);
+            EvictExcess();
+            lock (_gate) isNeeded = _isChecking = _memory.MayBecomeOverdrawn;
         }
-
-        Interlocked.Add(ref _bytes, -bytes);
-        if (_shortageLog.ShouldLog()) HttpLog.TooManyTlsConnections(logger, limit >> 20);
-        return false;
     }
 
-    /// <summary>One connection's slot, or its part of the memory. Not thread safe.</summary>
-    internal sealed class Permit(TlsConnectionLimiter limiter)
+    private void EvictExcess()
     {
-        private int _bytes;
-        private bool _hasLargeRecord;
+        while (TakeExcess() is { } connection)
+        {
+            if (_evictionLog.ShouldLog()) HttpLog.EvictingTlsConnections(_logger);
+            connection.Abort();
+        }
+    }
 
-        public bool IsTemporary => _bytes == 0;
+    private HttpsConnection? TakeExcess()
+    {
+        lock (_gate)
+        {
+            // The slots' memory is rarely all in use, so a few uploads close no connection.
+            long tlsBytesMax = _memory.Budget.TlsConnectionBytes + (_memory.Budget.TlsHandshakeBytes / 6);
+            return _tlsBytes > tlsBytesMax || _memory.IsOverdrawn ? _lasting.MinBy(static each => each.LastInput)?.Uncount() : null;
+        }
+    }
+
+    /// <summary>One connection's slot, or its part of the memory.</summary>
+    internal sealed class Permit(TlsConnectionLimiter limiter, HttpsConnection connection)
+    {
+        private int _heapBytes;
+        private int _tlsBytes;
+        private bool _hasLargeInput;
+        private bool _hasLargeOutput;
+
+        public bool IsTemporary => _heapBytes == 0;
+
+        /// <summary>The timestamp of the last bytes from the client.</summary>
+        public long LastInput { get; private set; } = limiter._time.GetTimestamp();
 
         /// <summary>Lets the connection stay open, if there is memory for it.</summary>
         public void NoteHandshake(bool isHttp2, bool hasCertificate)
         {
-            int bytes = (isHttp2 ? Http2Bytes : Http1Bytes) + (hasCertificate ? CertificateBytes : 0);
-            if (limiter.TryExchangeSlot(bytes)) _bytes = bytes;
+            if (TryCount(isHttp2 ? Http2HeapBytes : Http1HeapBytes, TlsBytes + (hasCertificate ? CertificateBytes : 0)))
+                limiter._slots.Release();
+            else if (limiter._shortageLog.ShouldLog()) HttpLog.TooManyTlsConnections(limiter._logger, limiter._lasting.Count);
         }
 
-        /// <summary>Counts the growth even beyond the limit, so that fewer new connections stay open.</summary>
-        public void NoteLargeRecord()
+        /// <summary>The client chooses the size of its records, so their growth is counted even beyond the limit.</summary>
+        public void NoteInput(bool isLarge)
         {
-            if (_hasLargeRecord || IsTemporary) return;
-            _hasLargeRecord = true;
-            _bytes += LargeRecordBytes;
-            Interlocked.Add(ref limiter._bytes, LargeRecordBytes);
+            LastInput = limiter._time.GetTimestamp();
+            if (!isLarge || _hasLargeInput) return;
+            _hasLargeInput = true;
+            if (TryGrow(LargeInputBytes, usedMax: long.MaxValue)) limiter.EvictExcess();
         }
+
+        /// <summary>Returns whether the connection may send large records, which it then may until it is closed.</summary>
+        public bool TryAllowLargeOutput() =>
+            _hasLargeOutput || (_hasLargeOutput = TryGrow(LargeOutputBytes, limiter._memory.Budget.TlsLargeRecordBytes));
 
         /// <summary>Must be called exactly once.</summary>
         public void Release()
         {
             if (IsTemporary) limiter._slots.Release();
-            else Interlocked.Add(ref limiter._bytes, -_bytes);
+            else Uncount();
+        }
+
+        /// <summary>Returns the connection's memory, unless that has happened already.</summary>
+        public HttpsConnection Uncount()
+        {
+            lock (limiter._gate)
+            {
+                if (!limiter._lasting.Remove(this)) return connection;
+                limiter._memory.RemoveConnection(_heapBytes);
+                limiter._tlsBytes -= _tlsBytes;
+                return connection;
+            }
+        }
+
+        private bool TryGrow(int tlsBytes, long usedMax)
+        {
+            lock (limiter._gate)
+            {
+                if (limiter._tlsBytes >= usedMax || !limiter._lasting.Contains(this)) return false;
+                _tlsBytes += tlsBytes;
+                limiter._tlsBytes += tlsBytes;
+                return true;
+            }
+        }
+
+        private bool TryCount(int heapBytes, int tlsBytes)
+        {
+            RequestMemory memory = limiter._memory;
+            lock (limiter._gate)
+            {
+                if (limiter._tlsBytes + tlsBytes > memory.Budget.TlsConnectionBytes || !memory.TryAddConnection(heapBytes)) return false;
+                (_heapBytes, _tlsBytes) = (heapBytes, tlsBytes);
+                limiter._tlsBytes += tlsBytes;
+                limiter._lasting.Add(this);
+                if (limiter._isChecking || !memory.MayBecomeOverdrawn) return true;
+                limiter._isChecking = true;
+            }
+
+            _ = limiter.CheckWhileNeededAsync();
+            return true;
         }
     }
 }

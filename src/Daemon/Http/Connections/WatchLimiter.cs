@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Telemetry.Load;
 using Consul.Fast.Net;
@@ -12,7 +13,7 @@ namespace Consul.Fast.Daemon.Http;
 /// Limits the blocking queries and streams of all clients together. A connection limit cannot protect the agent's memory from them, because
 /// it ignores HTTP/2 streams, Unix sockets and the number of addresses. Also counts them by client and route. Thread safe.
 /// </summary>
-internal sealed class WatchLimiter(ILogger logger, IMetrics metrics)
+internal sealed class WatchLimiter(RequestMemory memory, ILogger logger, IMetrics metrics)
 {
     public const string Rejection = "too many blocking queries and streams for this agent's memory; close those that are unused, "
         + "give the agent more memory, or set limits.http_max_conns_per_client to replace this limit";
@@ -22,7 +23,6 @@ internal sealed class WatchLimiter(ILogger logger, IMetrics metrics)
 
     private readonly ConcurrentDictionary<(IPAddress? Client, Route? Route), Group> _groups = new();
     private readonly LogThrottle _rejections = LogThrottle.OncePer(TimeSpan.FromMinutes(1), TimeProvider.System);
-    private long _total;
 
     /// <summary>The number of groups that may be added before those without watches are removed.</summary>
     private int _addsUntilCleanup = GroupsRetained;
@@ -31,7 +31,7 @@ internal sealed class WatchLimiter(ILogger logger, IMetrics metrics)
     public bool TryEnter(HttpExchange exchange, out Permit permit)
     {
         permit = new Permit(EnterGroup(exchange));
-        bool fits = Interlocked.Increment(ref _total) <= exchange.Options.MaxWatches;
+        bool fits = memory.AddWatch(exchange.Options.MaxWatches);
         if (fits && !exchange.HasTemporaryConnection) return true;
         permit.Release();
         metrics.IncrCounter(LoadMetrics.WatchesRejected);
@@ -49,7 +49,7 @@ internal sealed class WatchLimiter(ILogger logger, IMetrics metrics)
         if (!_groups.TryGetValue(key, out Group? group))
         {
             if (Interlocked.Decrement(ref _addsUntilCleanup) == 0) RemoveEmptyGroups();
-            group = _groups.GetOrAdd(key, new Group(this));
+            group = _groups.GetOrAdd(key, new Group(memory));
         }
 
         group.Add(1);
@@ -68,11 +68,11 @@ internal sealed class WatchLimiter(ILogger logger, IMetrics metrics)
     }
 
     /// <summary>The watches of one client on one route.</summary>
-    internal sealed class Group(WatchLimiter limiter)
+    internal sealed class Group(RequestMemory memory)
     {
         private int _count;
 
-        public WatchLimiter Limiter => limiter;
+        public RequestMemory Memory => memory;
 
         public int Count => Volatile.Read(ref _count);
 
@@ -87,7 +87,7 @@ internal sealed class WatchLimiter(ILogger logger, IMetrics metrics)
         public void Release()
         {
             if (!IsHeld) return;
-            Interlocked.Decrement(ref group.Limiter._total);
+            group.Memory.RemoveWatch();
             group.Add(-1);
             this = default;
         }

@@ -98,7 +98,7 @@ internal sealed partial class HttpExchange
     private bool MustQueueBody(long bytes) => _options.Bodies?.IsLarge(bytes) == true && _bodyPermit is null;
 
     private Task<BodyQueue.Permit> QueueBodyAsync(long bytes) =>
-        _options.Bodies!.EnterAsync(bytes, HttpProtocol.IsHttp2(_request.Protocol), _options.ConnectionBytes / 2, ConnectionLost);
+        _options.Bodies!.EnterAsync(bytes, HttpProtocol.IsHttp2(_request.Protocol), _options.Memory.TransferBytes, ConnectionLost);
 
     private async ValueTask<ReadOnlyMemory<byte>> WaitForBodyAsync(PipeReader reader, int length)
     {

@@ -266,12 +266,21 @@ internal sealed partial class HttpExchange
         // The buffer has up to twice the size of the body, and stays until the client has read it.
         if (_body.WrittenCount > UncountedBytes && !TryRetain(2L * _body.WrittenCount)) return CompleteAsync();
         if (Compresses(_body.WrittenCount)) return CompleteGzipAsync();
+        if (_body.WrittenCount <= UncountedBytes && _body.WrittenCount > BufferedBytesMax) return CompleteCrowdedAsync();
         Task started = StartHead(_body.WrittenCount);
         PipeWriter writer = _responseBody.Writer;
         if (!started.IsCompletedSuccessfully || _body.WrittenCount > PieceBytes)
             return CompletePiecesAsync(started, writer, _body.WrittenMemory);
         if (_body.WrittenCount > 0 && !HttpMethods.IsHead(Method)) Copy(_body.WrittenSpan, writer);
         return default;
+    }
+
+    /// <summary>Waits for the connection without a copy of the body, because many watchers do so together.</summary>
+    private ValueTask CompleteCrowdedAsync()
+    {
+        (_shared, _isSharedGzip) = (SharedBodies.Get(_body.WrittenSpan), false);
+        _body.Clear();
+        return CompleteSharedAsync();
     }
 
     private async ValueTask CompleteSharedGzipAsync()
@@ -288,7 +297,8 @@ internal sealed partial class HttpExchange
         Task started = StartHead(_isSharedGzip ? null : _shared.Length);
         if (HttpMethods.IsHead(Method)) return new ValueTask(started);
         PipeWriter writer = _responseBody.Writer;
-        if (!started.IsCompletedSuccessfully || _shared.Length > SharedAtOnceBytes) return CompletePiecesAsync(started, writer, _shared);
+        if (!started.IsCompletedSuccessfully || _shared.Length > Math.Min(SharedAtOnceBytes, BufferedBytesMax))
+            return CompletePiecesAsync(started, writer, _shared);
         if (writer is ResponseWriter direct) direct.WriteShared(_shared);
         else Copy(_shared.Span, writer);
         return default;
@@ -306,10 +316,11 @@ internal sealed partial class HttpExchange
     private async ValueTask CompletePiecesAsync(Task started, PipeWriter writer, ReadOnlyMemory<byte> rest)
     {
         await started;
+        int pieceBytes = (int)Math.Min(PieceBytes, BufferedBytesMax);
         for (int pieces = 1; !rest.IsEmpty; pieces++)
         {
             if (pieces % PiecesPerTurn == 0) await ConnectionThread.LeaveAsync();
-            ReadOnlyMemory<byte> piece = rest[..Math.Min(rest.Length, PieceBytes)];
+            ReadOnlyMemory<byte> piece = rest[..Math.Min(rest.Length, pieceBytes)];
             if (!await WritePieceAsync(writer, piece)) return;
             rest = rest[piece.Length..];
         }

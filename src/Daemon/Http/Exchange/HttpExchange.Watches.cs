@@ -1,3 +1,4 @@
+using Consul.Fast.Net.Buffers;
 using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http;
@@ -14,6 +15,13 @@ internal sealed partial class HttpExchange
     internal bool IsBlockingQuery => _query.Count > 0 && (_query.Has("index") || _query.Has("hash")) && HttpMethods.IsGet(Method);
 
     internal bool HasTemporaryConnection => _temporaryConnection is not null;
+
+    /// <summary>
+    /// The most that this response may pass to its connection in one step. Kestrel sends HTTP/2 frames from queued work items, so all the
+    /// blocking queries that one change wakes buffer their responses before the first is sent.
+    /// </summary>
+    private long BufferedBytesMax => _watchPermit.IsHeld && HttpProtocol.IsHttp2(_request.Protocol)
+        ? Math.Max(_options.Memory.TransferBytesPerWatch, PinnedBlockPool.SmallBlock) : long.MaxValue;
 
     /// <summary>Counts this request as a watch until it ends. Returns false if an error response has been set.</summary>
     internal bool TryBeginWatch()

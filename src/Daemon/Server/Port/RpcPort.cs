@@ -46,6 +46,7 @@ internal sealed class RpcPort : IProtocolHandlers, IAsyncDisposable
         ISnapshots snapshots,
         ServerRaft raft,
         GrpcServer grpc,
+        ReplyBudget replies,
         TlsContext tls,
         TimerWheel timers,
         IMetrics metrics,
@@ -57,7 +58,7 @@ internal sealed class RpcPort : IProtocolHandlers, IAsyncDisposable
         _metrics = metrics;
         _logger = loggers.CreateLogger("agent.server.rpc");
         (Methods, InsecureMethods) = (methods, insecure);
-        var settings = new RpcServerSettings { Replies = MemoryBudget.Replies };
+        var settings = new RpcServerSettings { Replies = replies };
         _server = new RpcServer(Track(methods), settings, timers, _logger, metrics);
         _insecure = new RpcServer(Track(insecure), settings, timers, _logger, metrics);
         _snapshots = new SnapshotExchange(snapshots, timers.Time);

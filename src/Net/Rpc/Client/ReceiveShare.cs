@@ -55,12 +55,13 @@ internal sealed class ReceiveShare(ReplyBudget budget)
 
     /// <summary>
     /// A connection's only reply may exceed the budget, in case the others have stalled. That has a limit too, because a hedged read
-    /// arrives from several servers.
+    /// arrives from several servers. The agent's only reply never waits, because the budget may have shrunk since it was measured.
     /// </summary>
     private bool Fits(ReceiveLease lease, long bytes)
     {
-        long added = bytes - lease.Bytes;
-        return budget.Held + added <= budget.BytesMax || (_held == lease.Bytes && budget.ReceivedBytes + added <= 2 * budget.BytesMax);
+        long added = bytes - lease.Bytes, bytesMax = budget.BytesMax;
+        return budget.Held + added <= bytesMax || budget.ReceivedBytes == lease.Bytes
+            || (_held == lease.Bytes && budget.ReceivedBytes + added <= 2 * bytesMax);
     }
 
     private void Resize(ReceiveLease lease, long bytes)

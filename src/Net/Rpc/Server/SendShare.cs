@@ -14,11 +14,13 @@ public sealed class SendShare(ReplyBudget budget, long ownMax, long totalMax)
     private long _held;
     private Task _lastTurn = Task.CompletedTask;
 
+    private long TotalMax => Math.Min(totalMax, budget.BytesMax);
+
     /// <summary>Counts further bytes if they fit.</summary>
     public bool TryHold(long bytes)
     {
         (long own, long total) = Add(bytes);
-        if (own <= ownMax && total <= totalMax) return true;
+        if (own <= ownMax && total <= TotalMax) return true;
         Release(bytes);
         return false;
     }
@@ -31,8 +33,8 @@ public sealed class SendShare(ReplyBudget budget, long ownMax, long totalMax)
     {
         ArgumentNullException.ThrowIfNull(reply);
         long total = budget.Held, fraction = reply.Length / PartsPerReply;
-        long part = Math.Max(PartMin, Math.Min(ownMax - Volatile.Read(ref _held), totalMax - total) / 2);
-        if (total + fraction <= budget.BytesMax + (budget.BytesMax / 4)) part = Math.Max(part, fraction);
+        long part = Math.Max(PartMin, Math.Min(ownMax - Volatile.Read(ref _held), TotalMax - total) / 2);
+        if (total + fraction <= budget.BytesMax / 4 * 5) part = Math.Max(part, fraction);
         part = Math.Min(part, reply.Remaining);
         Add(part);
         return part;

@@ -1,0 +1,80 @@
+namespace Consul.Fast.Daemon.Config.Runtime;
+
+/// <summary>
+/// Counts an agent's watches and HTTPS connections against the heap that its KV store leaves. Replies and waiting request bodies get the
+/// rest, so that all of them together fit the limit. Thread safe.
+/// </summary>
+/// <remarks>
+/// An HTTPS connection counts with one watch, even while it has none. Otherwise, new connections would take the memory of the blocking
+/// queries that have just returned, until no connection could send another.
+/// </remarks>
+internal sealed class RequestMemory
+{
+    private readonly Func<long>? _getKvStoreBytes;
+    private readonly int _watchBytes;
+    private long _watches;
+    private long _connections;
+    private long _connectionBytes;
+
+    /// <param name="getKvStoreBytes">Returns the size of the KV store; null on a client agent.</param>
+    public RequestMemory(MemoryBudget budget, Func<long>? getKvStoreBytes = null)
+    {
+        Budget = budget;
+        _getKvStoreBytes = getKvStoreBytes;
+        _watchBytes = MemoryBudget.GetWatchBytes(isServer: getKvStoreBytes is not null);
+        Replies = new ReplyBudget(budget.ReplyBytes, () => TransferBytes);
+    }
+
+    public MemoryBudget Budget { get; }
+
+    /// <summary>Counts the large replies and responses.</summary>
+    public ReplyBudget Replies { get; }
+
+    /// <summary>The most that replies, or request bodies that wait, may hold now.</summary>
+    public long TransferBytes => Budget.GetTransferBytes(KvStoreBytes + UsedBytes);
+
+    public long TransferBytesPerWatch => TransferBytes / Math.Max(Volatile.Read(ref _watches), 1);
+
+    /// <summary>Whether there are enough connections for a growing KV store to need their memory.</summary>
+    public bool MayBecomeOverdrawn => _getKvStoreBytes is not null && Volatile.Read(ref _connectionBytes) > Budget.ConnectionOverdraftBytes;
+
+    /// <summary>Whether the KV store has grown so much that connections must be closed.</summary>
+    public bool IsOverdrawn => MayBecomeOverdrawn && UsedBytes > LimitBytes + Budget.ConnectionOverdraftBytes;
+
+    private long KvStoreBytes => _getKvStoreBytes?.Invoke() ?? 0;
+
+    private long LimitBytes => Budget.GetConnectionBytes(KvStoreBytes);
+
+    private long UsedBytes =>
+        Volatile.Read(ref _connectionBytes) + (_watchBytes * Math.Max(Volatile.Read(ref _watches), Volatile.Read(ref _connections)));
+
+    /// <summary>Counts a watch, and returns whether it fits. The caller must remove it in either case.</summary>
+    /// <param name="watchesMax"><see cref="long.MaxValue"/> if every watch fits.</param>
+    public bool AddWatch(long watchesMax)
+    {
+        long watches = Interlocked.Increment(ref _watches);
+        if (watchesMax == long.MaxValue) return true;
+        // Only connections reduce the share of the watches; the KV store alone does not.
+        return watches <= watchesMax
+            && (watches <= Volatile.Read(ref _connections) || UsedBytes <= Budget.WatchesBytes || UsedBytes <= LimitBytes);
+    }
+
+    public void RemoveWatch() => Interlocked.Decrement(ref _watches);
+
+    /// <summary>Counts a connection if it fits.</summary>
+    /// <param name="heapBytes">Its memory without a watch.</param>
+    public bool TryAddConnection(int heapBytes)
+    {
+        Interlocked.Increment(ref _connections);
+        Interlocked.Add(ref _connectionBytes, heapBytes);
+        if (UsedBytes <= LimitBytes) return true;
+        RemoveConnection(heapBytes);
+        return false;
+    }
+
+    public void RemoveConnection(int heapBytes)
+    {
+        Interlocked.Decrement(ref _connections);
+        Interlocked.Add(ref _connectionBytes, -heapBytes);
+    }
+}
