@@ -39,7 +39,8 @@ class SecuredCluster(contextlib.ExitStack):
         for command in (["ca", "create"], ["cert", "create", "-server"], ["cert", "create", "-client"]):
             subprocess.run([OURS, "tls", *command], cwd=self._certificates, check=True, capture_output=True)
         self.ca_file = f"{self._certificates}/consul-agent-ca.pem"
-        self.servers = self.enter_context(cluster(self._program, size, self._headers, **self._settings("server")))
+        level = {"initial_state_level": self.level} if self._program == OURS and self.level is not None else {}
+        self.servers = self.enter_context(cluster(self._program, size, self._headers, **self._settings("server"), **level))
         self.leader = self.servers[0]
         until("all servers to be voters", lambda: sum(peer["Voter"] for peer in self._raft_configuration()["Servers"]) == size)
         self._raise_level()

@@ -2,7 +2,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Browser.Tests;
 
-/// <summary>The routes of an API gateway. The test has its own agent, because statuses raise the state level.</summary>
+/// <summary>The routes of an API gateway, and their statuses.</summary>
 [Collection(StageCollection.Name)]
 public sealed class ApiGatewayTests(Stage stage)
 {

@@ -7,7 +7,7 @@ using Xunit.Abstractions;
 
 namespace Consul.Fast.Chaos.Tests;
 
-/// <summary>At state level 2, a client that never retries sees no failed or duplicated write while leaders are killed.</summary>
+/// <summary>A client that never retries sees no failed or duplicated write while leaders are killed.</summary>
 public sealed class ExactlyOnceTests(ITestOutputHelper output)
 {
     private const int Servers = 3, Kills = 3, WritersPerAgent = 4;
@@ -32,7 +32,6 @@ public sealed class ExactlyOnceTests(ITestOutputHelper output)
             using LabWan lab = await LabWan.StartAsync([Servers], journal, clients: 2);
             LabServer[] servers = [.. lab.Agents.Take(Servers)], clients = [.. lab.Agents.Skip(Servers)];
             await WaitForVotersAsync(servers);
-            await Until.True(async () => (await servers[0].Http.Put("/v1/operator/raft/state-level?level=2", "")).Is(200), "level 2");
             foreach (LabServer client in clients)
                 await Until.True(async () => await CountAnnouncementsAsync(client) == Servers, $"{client.Name} knows the level", s_gossipDeadline);
             await Until.True(async () => (await servers[0].Http.Put(Counter, "0")).Is(200), "the counter");

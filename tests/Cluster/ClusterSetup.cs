@@ -3,6 +3,9 @@ namespace Consul.Fast.Cluster.Tests;
 /// <summary>Starts common topologies.</summary>
 internal static class ClusterSetup
 {
+    /// <summary>Starts a cluster at the state level of one that came from Consul, at which agents retry no interrupted write.</summary>
+    public const string LevelZero = "-hcl=initial_state_level = 0";
+
     /// <summary>Starts servers, and waits until all of them are healthy voters.</summary>
     /// <param name="flags">Flags for each server. With ACLs, they must set a default token that may read the autopilot state.</param>
     public static async Task<ClusterAgent[]> StartServersAsync(this VirtualCluster cluster, int count, params string[] flags)

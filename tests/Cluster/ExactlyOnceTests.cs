@@ -20,7 +20,6 @@ public sealed class ExactlyOnceTests
         cluster.Network.MaxDelay = TimeSpan.FromMilliseconds(10);
         ClusterAgent[] servers = await cluster.StartServersAsync(3, s_flags);
         ClusterAgent client = await cluster.StartClientAsync(servers, s_flags);
-        await cluster.UntilAsync(async () => (await servers[0].Api.Put("/v1/operator/raft/state-level?level=2")).Status == 200, "level 2");
         await cluster.UntilAsync(
             async () => (await client.Api.Get("/v1/agent/members")).Json.EnumerateArray()
                 .Count(static member => member.GetProperty("Tags").TryGetProperty("cf_state", out _)) == 3,

@@ -25,8 +25,7 @@ public sealed class FailoverTests
         cluster.Network.MaxDelay = TimeSpan.FromMilliseconds(10);
         ClusterAgent[] servers = await cluster.StartServersAsync(3, "-hcl=performance { raft_multiplier = 1 }");
         ClusterAgent client = await cluster.StartClientAsync(servers);
-        // A TTL raises the state level, from which on agents retry interrupted writes.
-        (await client.Api.Put("/v1/kv/before?ttl=1h", "1")).Expect(200);
+        (await client.Api.Put("/v1/kv/before", "1")).Expect(200);
         await cluster.Delay(TimeSpan.FromSeconds(5));
         ClusterAgent leader = await cluster.FindLeaderAsync(servers[0]);
 

@@ -14,14 +14,8 @@ public sealed class PlannedStopTests
     [InlineData(5, 0, 45)]
     public Task Restarts_fail_and_stall_no_request(int count, int level, int intervalMs) => VirtualCluster.RunAsync(1, async cluster =>
     {
-        ClusterAgent[] servers = await cluster.StartServersAsync(count);
+        ClusterAgent[] servers = await cluster.StartServersAsync(count, $"-hcl=initial_state_level = {level}");
         ClusterAgent client = await cluster.StartClientAsync(servers);
-        if (level > 0)
-        {
-            string raise = $"/v1/operator/raft/state-level?level={level}";
-            await cluster.UntilAsync(async () => (await client.Api.Put(raise)).Status == 200, "the level");
-        }
-
         await cluster.PutAsync(client, "watched", "old");
         ulong index = (await client.Api.Get("/v1/kv/watched")).Index;
         var watch = client.Api.Get($"/v1/kv/watched?raw&wait=10m&index={index}");

@@ -152,9 +152,6 @@ public sealed class ServerLossTests
     public Task Key_survives_while_its_renewal_waits_for_a_leader_that_hangs() => RunAsync(async (cluster, leader) =>
     {
         ClusterAgent follower = cluster.FindFollower(leader);
-        // The first TTL raises the state level. A follower retries interrupted writes only after it has applied that change.
-        (await follower.Api.Put("/v1/kv/first?ttl=1h", "1")).Expect(200);
-        await cluster.UntilAppliedAsync("first", "1");
         (await follower.Api.Put("/v1/kv/alive?ttl=3s", "up")).Expect(200);
         ulong created = await ReadCreateIndexAsync();
         leader.Pause();

@@ -6,6 +6,9 @@ internal sealed record AgentOptions
     /// <summary>Flag that relaxes gossip timeouts so that members on a busy machine are not marked as failed.</summary>
     public const string RelaxedGossipFlag = """-hcl=gossip_lan { probe_interval = "2s" probe_timeout = "1s" suspicion_mult = 6 }""";
 
+    /// <summary>Flag that starts a new cluster at the state level at which Consul servers can join.</summary>
+    public const string LevelZeroFlag = "-hcl=initial_state_level = 0";
+
     /// <summary>An existing data directory; null creates one that is removed with the agent.</summary>
     public string? DataDir { get; init; }
 

@@ -75,7 +75,7 @@ public sealed class AclTests
             NodeName = "ours",
             Server = oursLeads,
             Config = $$$"""{{{{Times}}},"retry_join":["{{{theirs.LanAddress}}}"],"retry_interval":"1s","acl":{"enabled":true,"default_policy":"deny","tokens":{"master":"{{{Master}}}","agent":"{{{Master}}}"} } }""",
-            Flags = oursLeads ? [] : ["-server", "-node=ours", "-bind=127.0.0.1", "-client=127.0.0.1", $"-data-dir={Path.Combine(Leftovers.NewFolder("ours"), "data")}"],
+            Flags = oursLeads ? [AgentOptions.LevelZeroFlag] : ["-server", "-node=ours", "-bind=127.0.0.1", "-client=127.0.0.1", $"-data-dir={Path.Combine(Leftovers.NewFolder("ours"), "data")}"],
         });
         using ConsulAgent client = await ConsulAgent.StartAsync("client", "-hcl=" + Rules, $"-retry-join={ours.LanAddress}", "-retry-interval=1s");
         await ours.WaitForLeader();

@@ -11,7 +11,7 @@ internal static class AclCluster
         $$"""-hcl=acl { enabled = true default_policy = "deny" tokens { initial_management = "{{Management}}" default = "{{Management}}" } }""";
 
     public static Task<ClusterAgent[]> StartAsync(VirtualCluster cluster, int count) =>
-        cluster.StartServersAsync(count, Flag, "-hcl=initial_state_level = 3 connect { enabled = true } performance { raft_multiplier = 1 }");
+        cluster.StartServersAsync(count, Flag, "-hcl=connect { enabled = true } performance { raft_multiplier = 1 }");
 
     public static async Task<(string Accessor, string Secret)> CreateTokenAsync(ClusterAgent agent, string rules)
     {

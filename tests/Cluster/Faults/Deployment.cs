@@ -34,6 +34,8 @@ internal sealed class Deployment : IDisposable
         Servers = [.. Voters, Replica];
         Agents = [.. Servers, .. Clients, Secondary];
         AbsentClient = cluster.Add("absent");
+        // The schedule raises the level, so that the faults also meet the levels of a migrated cluster.
+        foreach (ClusterAgent voter in Voters) voter.Flags.Add(ClusterSetup.LevelZero);
         Ca = new OperatorCa(cluster, "admin");
         Configure([.. Agents, AbsentClient], Ca);
         foreach (ClusterAgent server in Servers.Append(Secondary))

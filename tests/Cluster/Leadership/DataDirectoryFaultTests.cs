@@ -9,7 +9,7 @@ public sealed class DataDirectoryFaultTests
     [Fact]
     public Task Leader_whose_directory_cannot_be_written_rejects_a_raise() => VirtualCluster.RunAsync(seed: 1, async cluster =>
     {
-        ClusterAgent server = (await cluster.StartServersAsync(1))[0];
+        ClusterAgent server = (await cluster.StartServersAsync(1, ClusterSetup.LevelZero))[0];
         DirectoryInfo obstacle = Directory.CreateDirectory(Path.Combine(server.DataDirectory, "raft", "write-probe.tmp"));
 
         Assert.Contains("the leader's data directory cannot be written", (await server.Api.Put(Raise)).Expect(500).Text);
@@ -22,7 +22,7 @@ public sealed class DataDirectoryFaultTests
     [Fact]
     public Task Leader_that_cannot_record_a_level_is_replaced_and_catches_up() => VirtualCluster.RunAsync(seed: 1, async cluster =>
     {
-        await cluster.StartServersAsync(3);
+        await cluster.StartServersAsync(3, ClusterSetup.LevelZero);
         ClusterAgent leader = await cluster.AgreeOnLeaderAsync(3), other = cluster.FindFollower(leader);
         DirectoryInfo obstacle = BlockVersionFile(leader);
 
@@ -42,7 +42,7 @@ public sealed class DataDirectoryFaultTests
     [Fact]
     public Task Stalled_follower_can_restart() => VirtualCluster.RunAsync(seed: 1, async cluster =>
     {
-        await cluster.StartServersAsync(3);
+        await cluster.StartServersAsync(3, ClusterSetup.LevelZero);
         ClusterAgent leader = await cluster.AgreeOnLeaderAsync(3), follower = cluster.FindFollower(leader);
         DirectoryInfo obstacle = BlockVersionFile(follower);
         (await leader.Api.Put(Raise)).Expect(200);
@@ -61,7 +61,7 @@ public sealed class DataDirectoryFaultTests
     [Fact]
     public Task Stalled_servers_hold_few_elections_and_resume() => VirtualCluster.RunAsync(seed: 1, async cluster =>
     {
-        ClusterAgent[] servers = await cluster.StartServersAsync(3);
+        ClusterAgent[] servers = await cluster.StartServersAsync(3, ClusterSetup.LevelZero);
         ClusterAgent leader = await cluster.AgreeOnLeaderAsync(3), follower = cluster.FindFollower(leader);
         DirectoryInfo[] obstacles = [.. servers.Select(BlockVersionFile)];
         ulong term = leader.Server.Consensus.Status.Term;
@@ -83,7 +83,7 @@ public sealed class DataDirectoryFaultTests
     [InlineData(1)]
     public Task Leadership_reaches_the_only_server_that_is_not_stalled(int healthy) => VirtualCluster.RunAsync(seed: 1, async cluster =>
     {
-        ClusterAgent[] servers = await cluster.StartServersAsync(3);
+        ClusterAgent[] servers = await cluster.StartServersAsync(3, ClusterSetup.LevelZero);
         ClusterAgent leader = await cluster.AgreeOnLeaderAsync(3), working = servers.Except([leader]).ElementAt(healthy);
         foreach (ClusterAgent server in servers.Except([working])) BlockVersionFile(server);
 
@@ -98,7 +98,7 @@ public sealed class DataDirectoryFaultTests
     [InlineData(2)]
     public Task Server_stops_while_all_are_stalled(int seed) => VirtualCluster.RunAsync(seed, async cluster =>
     {
-        ClusterAgent[] servers = await cluster.StartServersAsync(3);
+        ClusterAgent[] servers = await cluster.StartServersAsync(3, ClusterSetup.LevelZero);
         ClusterAgent leader = await cluster.AgreeOnLeaderAsync(3), follower = cluster.FindFollower(leader);
         DirectoryInfo[] obstacles = [.. servers.Select(BlockVersionFile)];
         Task raise = leader.Api.Put(Raise);

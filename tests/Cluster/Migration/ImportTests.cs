@@ -181,6 +181,12 @@ public sealed class ImportTests
         foreach (ClusterAgent server in servers) await server.StartAsync();
         await AssertImportedAsync(cluster, servers);
         Assert.All(servers, static server => Assert.Equal(4, server.Server.Store.Current.Level));
+
+        foreach (ClusterAgent server in servers) await server.StopAsync();
+        servers[0].Flags.Remove("-hcl=max_state_level = 4");
+        foreach (ClusterAgent server in servers) await server.StartAsync();
+        await AssertImportedAsync(cluster, servers);
+        Assert.All(servers, static server => Assert.Equal(4, server.Server.Store.Current.Level));
     });
 
     [Fact]

@@ -409,9 +409,8 @@ public sealed class SilentServerTests
         Func<VirtualCluster, ClusterAgent, ClusterAgent, ClusterAgent, Task> test, bool hasIds = true, params string[] flags) =>
         VirtualCluster.RunAsync(seed: 0, async cluster =>
         {
-            ClusterAgent[] servers = await cluster.StartServersAsync(3, [Fast, .. flags]);
+            ClusterAgent[] servers = await cluster.StartServersAsync(3, hasIds ? [Fast, .. flags] : [Fast, ClusterSetup.LevelZero, .. flags]);
             ClusterAgent leader = await cluster.AgreeOnLeaderAsync(3), follower = cluster.FindFollower(leader);
-            if (hasIds) await cluster.UntilAsync(async () => (await leader.Api.Put("/v1/operator/raft/state-level?level=2")).Status == 200, "level 2");
             await cluster.Delay(TimeSpan.FromSeconds(3));
             ClusterAgent client = await cluster.StartClientAsync(servers, flags);
             await cluster.Delay(TimeSpan.FromSeconds(3));

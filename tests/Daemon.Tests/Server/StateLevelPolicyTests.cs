@@ -238,24 +238,6 @@ public sealed class StateLevelPolicyTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task New_cluster_is_raised_to_its_initial_level_once_no_cap_holds_it_back()
-    {
-        await InitializeAsLeaderAsync();
-        _server.FindLevelTags = id => _current(id)! with { LevelCap = 2 };
-        Assert.Equal((null, 0), (await _server.Levels.RaiseNewClusterAsync(3), Level));
-        _server.FindLevelTags = _current;
-        Assert.Equal((null, 3), (await _server.Levels.RaiseNewClusterAsync(3), Level));
-    }
-
-    [Fact]
-    public async Task Inherited_cluster_is_never_raised_to_the_initial_level()
-    {
-        await InheritAsync();
-        _time.Advance(2 * OlderServers.HoldTime);
-        Assert.Equal((null, 0), (await _server.Levels.RaiseNewClusterAsync(3), Level));
-    }
-
-    [Fact]
     public async Task State_machine_rejects_a_transaction_that_a_Consul_leader_logs_and_rejects()
     {
         TxnOp[] ops =

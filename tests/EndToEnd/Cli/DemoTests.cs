@@ -58,7 +58,6 @@ public sealed class DemoTests
     {
         using Agent agent = await Agent.StartAsync(new AgentOptions { Server = false, Flags = ["-dev", "-demo", "-api-version=1.21"] });
         await Until.True(() => agent.Output.Contains("Try: "), "the hints");
-        (await agent.Api.Put("/v1/kv/expiring?ttl=1m", "raises the state level")).Expect(200);
 
         string url = $"http://{agent.HttpAddress}";
         // Background work can log between the hints.

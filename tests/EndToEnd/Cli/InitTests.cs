@@ -76,6 +76,7 @@ public sealed partial class InitTests : IDisposable
         string synced = await RunAsync("init", "sync", "-restored");
 
         Assert.Equal("blue\n", await RunAsync("kv", "get", "color"));
+        Assert.Contains("5 (max 5)", await RunAsync("operator", "raft", "list-peers"));
         Assert.Contains("Created \"Agent token of s2\"", synced);
         Assert.DoesNotMatch("token of (s1|c1)", await RunAsync("acl", "token", "list"));
         Assert.Empty(Directory.GetFileSystemEntries(Path.Combine(_folder, "cluster/hosts/s2"), "bootstrap*"));

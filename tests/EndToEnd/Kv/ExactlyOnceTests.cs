@@ -15,7 +15,7 @@ public sealed class ExactlyOnceTests
     public async Task Key_returns_its_first_result_on_any_agent_and_only_to_its_token()
     {
         using var cluster = new ClosedCluster();
-        using Agent server = await Agent.StartAsync(new AgentOptions { Flags = [cluster.ServerFlag] });
+        using Agent server = await Agent.StartAsync(new AgentOptions { Flags = [cluster.ServerFlag, AgentOptions.LevelZeroFlag] });
         await File.WriteAllTextAsync(cluster.IntroFile("c1"), cluster.Issuer.GetToken("c1"));
         using Agent client = ClosedCluster.Launch("c1", cluster.ClientFlags("c1", server.ServerPort));
         await ClosedCluster.WritesAsync(client.Api, client.Output);
@@ -75,7 +75,6 @@ public sealed class ExactlyOnceTests
         using var cluster = new ClosedCluster();
         using Agent server = await Agent.StartAsync(new AgentOptions { Flags = [cluster.ServerFlag] });
         await ClosedCluster.WritesAsync(server.Api, server.Output);
-        (await server.Api.Put($"/v1/operator/raft/state-level?level=3&{Manager}")).Expect(200);
         const string Token = """{"Policies":[{"Name":"global-management"}]}""";
         string other = "token=" + Text(await server.Api.Put($"/v1/acl/token?{Manager}", Token), "SecretID");
         (await server.Api.Put($"/v1/kv/large?{Manager}", new string('x', 500_000))).Expect(200);

@@ -56,10 +56,10 @@ internal sealed class ReleasedData
         });
     }
 
-    /// <summary>Starts an empty server, and restores the archive's snapshot into it.</summary>
+    /// <summary>Starts an empty server, and restores the archive's snapshot into it, which decides the state level.</summary>
     public async Task<Agent> RestoreAsync(string address = DefaultAddress, params string[] flags)
     {
-        Agent agent = await StartAsync("new", address, flags);
+        Agent agent = await StartAsync("new", address, [AgentOptions.LevelZeroFlag, .. flags]);
         try
         {
             await Until.True(async () => (await GetAsync(agent, "/v1/acl/token/self")).Status == 200, "ACLs are ready");

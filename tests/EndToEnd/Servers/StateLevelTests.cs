@@ -7,6 +7,17 @@ public sealed class StateLevelTests
 {
     private const string Raised = "the cluster's state level was raised to 3";
 
+    private static readonly AgentOptions s_levelZero = new() { Flags = [AgentOptions.LevelZeroFlag] };
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task New_cluster_starts_at_the_highest_level(bool isDev)
+    {
+        using Agent agent = await Agent.StartRegisteredAsync(isDev ? new AgentOptions { Server = false, Flags = ["-dev", "-node=n1"] } : null);
+        Assert.Contains("5 (max 5)", (await agent.Run("operator", "raft", "list-peers")).Out, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Cap_holds_until_a_reload_lifts_it_and_the_raising_command_says_so()
     {
@@ -28,7 +39,7 @@ public sealed class StateLevelTests
     [Fact]
     public async Task Raise_level_warns_only_if_it_raises_the_level()
     {
-        using Agent agent = await Agent.StartAsync();
+        using Agent agent = await Agent.StartAsync(s_levelZero);
         Assert.Contains(Raised, (await agent.Run("operator", "raft", "raise-level", "3")).Error, StringComparison.Ordinal);
         CommandResult repeated = await agent.Run("operator", "raft", "raise-level", "3");
         Assert.Equal(new CommandResult(0, "The cluster has state level 3 or higher\n", ""), repeated);
@@ -44,7 +55,7 @@ public sealed class StateLevelTests
             Assert.Equal(0, (await source.Run("snapshot", "save", file)).Exit);
         }
 
-        using Agent target = await Agent.StartAsync();
+        using Agent target = await Agent.StartAsync(s_levelZero);
         CommandResult restore = await target.Run("snapshot", "restore", file);
         Assert.Equal(0, restore.Exit);
         Assert.Contains("the cluster's state level was raised to ", restore.Error, StringComparison.Ordinal);

@@ -16,7 +16,8 @@ public sealed class AutoConfigTests
         using var cluster = new ClosedCluster();
         // The follower is never promoted to voter.
         string[] server = [cluster.ServerFlag, "-server", "-retry-interval=1s", "-hcl=autopilot { server_stabilization_time = \"1h\" }"];
-        using MixedServer leader = MixedServer.LaunchWith("leader", leaderIsOurs, [.. server, "-bootstrap"]);
+        string[] founder = leaderIsOurs ? ["-bootstrap", AgentOptions.LevelZeroFlag] : ["-bootstrap"];
+        using MixedServer leader = MixedServer.LaunchWith("leader", leaderIsOurs, [.. server, .. founder]);
         await ClosedCluster.WritesAsync(leader.Api, leader.Log);
         using MixedServer follower = MixedServer.LaunchWith("follower", !leaderIsOurs, [.. server, $"-retry-join={leader.LanAddress}"]);
         await ClosedCluster.WritesAsync(follower.Api, follower.Log);

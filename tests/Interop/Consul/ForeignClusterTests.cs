@@ -52,7 +52,7 @@ public sealed class ForeignClusterTests : IDisposable
     [PeerFact(ConsulAgent.Name)]
     public async Task Consul_server_that_was_removed_rejoins_with_its_log()
     {
-        MixedServer[] ours = await StartClusterAsync(ours: true);
+        MixedServer[] ours = await StartClusterAsync(ours: true, AgentOptions.LevelZeroFlag);
         MixedServer consul = Launch("consul", ours: false, $"-retry-join={ours[0].LanAddress}");
         await Until.True(async () => await consul.QueryAsync("/v1/kv/key/0?raw&stale") == "0", "the Consul server has the log");
         await consul.KillAsync();
@@ -75,11 +75,11 @@ public sealed class ForeignClusterTests : IDisposable
         }
     }
 
-    private async Task<MixedServer[]> StartClusterAsync(bool ours)
+    private async Task<MixedServer[]> StartClusterAsync(bool ours, params string[] flags)
     {
-        MixedServer first = MixedServer.Launch("s1", ours, join: null, multiplier: 2);
+        MixedServer first = MixedServer.Launch("s1", ours, join: null, multiplier: 2, flags);
         _servers.Add(first);
-        foreach (string name in (string[])["s2", "s3"]) _servers.Add(MixedServer.Launch(name, ours, first.LanAddress, multiplier: 2));
+        foreach (string name in (string[])["s2", "s3"]) _servers.Add(MixedServer.Launch(name, ours, first.LanAddress, multiplier: 2, flags));
         for (int i = 0; i < Keys; i++) await Until.True(() => first.PutAsync($"/v1/kv/key/{i}", $"{i}"), "a write", 2 * Until.Deadline);
         return [.. _servers];
     }

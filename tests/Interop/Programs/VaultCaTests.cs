@@ -42,8 +42,7 @@ public sealed class VaultCaTests : IDisposable
         JsonElement builtIn = await ReadRootAsync(primary);
         await _lab.WaitUntilSignsAsync(secondary, builtIn);
 
-        AgentResponse moved = (await ConfigureAsync(primary, "root", "dc1", new { Token = token })).Expect(200);
-        Assert.Contains("state level was raised to 3", moved.Headers["X-Consul-Warning"], StringComparison.Ordinal);
+        (await ConfigureAsync(primary, "root", "dc1", new { Token = token })).Expect(200);
         JsonElement first = await AssertRotatedAsync(builtIn);
         Assert.Equal(("Vault CA Primary Cert", 2), (first.GetProperty("Name").GetString(), first.GetProperty("IntermediateCerts").GetArrayLength()));
         (await ConfigureAsync(primary, "root", "dc1", new { Token = token, LeafCertTTL = "24h" })).Expect(200);

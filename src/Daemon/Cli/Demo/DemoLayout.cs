@@ -1,5 +1,4 @@
 using Consul.Fast.Daemon.Text;
-using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cli.Demo;
 
@@ -83,9 +82,6 @@ internal sealed class DemoLayout
             retry_interval_wan = "100ms"
             gossip_wan { gossip_interval = "100ms" }
             performance { raft_multiplier = 1, leave_drain_time = "100ms" }
-
-            # Lets agents retry the writes that a failover interrupts.
-            initial_state_level = {{StateFeature.SupportedLevel}}
 
             # A killed server stays a voter, so that starting it can restore the quorum.
             autopilot { min_quorum = {{_servers}}, server_stabilization_time = "1s" }

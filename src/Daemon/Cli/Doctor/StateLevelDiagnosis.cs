@@ -58,7 +58,7 @@ internal static class StateLevelDiagnosis
                 Areas.Versions,
                 $"below state level {WriteId.Level}, a write waits up to 16 s for a dead server, and then fails. To have it retried, run `"
                 + remedies.FormatForDatacenter("operator raft raise-level", $"{WriteId.Level}")
-                + "`, or set initial_state_level in a new cluster. No server can return to Consul afterwards");
+                + "`. No server can return to Consul afterwards");
         }
 
         int multiplier = voters.Min(static each => each.RaftMultiplier);

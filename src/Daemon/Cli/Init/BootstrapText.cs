@@ -9,8 +9,6 @@ namespace Consul.Fast.Daemon.Cli.Init;
 /// </summary>
 internal static class BootstrapText
 {
-    private const int FirstLevelWithSetting = 3;
-
     private const string ResumePeerings = """
 
         # Set this to false in a rehearsal, which would otherwise take over the peerings of the running cluster.
@@ -40,7 +38,7 @@ internal static class BootstrapText
         """;
 
     /// <summary>Formats the settings of the first servers of any datacenter.</summary>
-    /// <param name="level">The initial state level. It is left out if a release of that level lacks the setting.</param>
+    /// <param name="level">The initial state level. It is written even if it is the default, which earlier releases do not share.</param>
     public static string FormatNew(int voters, int level) => FormatExpect(voters) + $$"""
 
         # Autopilot removes no dead server below min_quorum.
@@ -48,7 +46,10 @@ internal static class BootstrapText
           min_quorum = {{voters}}
         }
 
-        """ + (level >= FirstLevelWithSetting ? FormatLevel(level) : "");
+        # Consul servers can join only at level 0, which lacks the newer features.
+        initial_state_level = {{level}}
+
+        """;
 
     /// <summary>Formats the file of servers that start from a snapshot. They count only servers with the same snapshot as peers.</summary>
     /// <remarks>After a rollback, an earlier release reads this file, so it has only the settings that the snapshot needs.</remarks>
@@ -60,13 +61,6 @@ internal static class BootstrapText
     private static string FormatExpect(int voters) => $"""
         # This file lets empty servers form a new cluster. Delete it from the servers once they have a leader.
         bootstrap_expect = {voters}
-
-        """;
-
-    private static string FormatLevel(int level) => $"""
-
-        # Enables all features. Consul servers and older versions cannot join a cluster at this level.
-        initial_state_level = {level}
 
         """;
 }

@@ -23,8 +23,8 @@ internal sealed record ServerConfig
     /// <summary>Whether the new cluster replaces the one that saved <see cref="Restore"/>, and so continues its peerings.</summary>
     public bool RestoreResumesPeerings { get; init; }
 
-    /// <summary>The state level to which this server, as the leader, raises a cluster that has never had an older server.</summary>
-    public int InitialStateLevel { get; init; }
+    /// <summary>The state level to which this server, as the first leader, raises a new cluster.</summary>
+    public int InitialStateLevel { get; init; } = KeyDefaults.Int("initial_state_level");
 
     /// <summary>The highest state level to which the cluster may be raised; null for no limit.</summary>
     public int? MaxStateLevel { get; init; }

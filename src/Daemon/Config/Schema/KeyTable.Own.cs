@@ -1,3 +1,5 @@
+using Consul.Fast.Storage.Records;
+
 namespace Consul.Fast.Daemon.Config.Schema;
 
 /// <summary>Settings that Consul does not have.</summary>
@@ -26,9 +28,9 @@ internal static partial class KeyTable
         new("dns_config.stale_if_error", KeyType.Duration, Reloadable: true, Default: "0s",
             Description: "The maximum age of the [last results](../use/dns.md#outages) that a client agent serves while no server is "
                 + "available. Zero disables them. Written by `init`."),
-        new("initial_state_level", KeyType.Int, Default: 0,
-            Description: "The [state level](../operate/upgrades.md#state-level) to which the leader raises a new cluster that has never "
-                + "had an older server. Written by `init`."),
+        new("initial_state_level", KeyType.Int, Default: StateFeature.SupportedLevel,
+            Description: "The [state level](../operate/upgrades.md#state-level) at which a new cluster starts, also from `restore`. If "
+                + "Consul servers are to join later, set 0 on every server."),
         new("kv_replication", KeyType.BlockList, Description: "Key prefixes that the leader replicates from other datacenters."),
         new("kv_replication[].destination_prefix", KeyType.String, ComputedDefault: "`prefix`",
             Description: "The prefix under which the keys are stored in this datacenter. Destinations must not overlap."),

@@ -40,11 +40,13 @@ internal sealed record ServerLeadership(
         var pruner = new KvHistoryPruner(server, commands, logger);
         var gateways = new GatewayStatusWriter(server, commands, logger);
         var marker = new RestoreMarker(server.Store, commands);
-        var older = new OlderServerTracker(server.Levels, agent.Config.Server.InitialStateLevel, server.Time, logger);
+        var older = new OlderServerTracker(server.Levels, server.Time, logger);
+        var level = new InitialLevelRaiser(
+            raft.Node, server.Store, server.Levels, server.Network.Servers, agent.Config.Server.InitialStateLevel, server.Time, logger);
         var tombstones = new TombstoneReaper(server.Store, commands, server.Time, logger, server.Metrics) { Quota = server.KvQuota };
         var loop = new LeaderLoop(
-            raft.Node, sessions, tombstones, members, server.Time,
-            logger, server.Metrics, [older, marker, clusterId, grace, resultClock, expirer, pruner, .. routines, gateways, autopilot.Loop],
+            raft.Node, sessions, tombstones, members, server.Time, logger, server.Metrics,
+            [older, level, marker, clusterId, grace, resultClock, expirer, pruner, .. routines, gateways, autopilot.Loop],
             server.Readiness);
         var guard = new ClusterGuard(
             raft.Node, history, admission, raft.Peers, raft.Fence, member => loop.OnMemberChanged(member, isReap: false), server.Time,

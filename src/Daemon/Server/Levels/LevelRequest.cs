@@ -26,6 +26,6 @@ internal enum RaiseCause
     Write,
     Restore,
 
-    /// <summary>An explicit request, which need not wait for <see cref="OlderServers.HoldTime"/>.</summary>
+    /// <summary>An explicit request or setting, which need not wait for <see cref="OlderServers.HoldTime"/>.</summary>
     Operator,
 }
