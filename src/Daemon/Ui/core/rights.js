@@ -42,7 +42,7 @@ export async function authorize(dc, questions, { as, signal } = {}) {
   const answers = [];
   for (let at = 0; at < questions.length; at += mostTogether) {
     const body = JSON.stringify(questions.slice(at, at + mostTogether));
-    answers.push(...(await call('internal/acl/authorize', { method: 'POST', query: { dc }, body, as, signal })).data.map(answer => answer.Allow));
+    answers.push(...(await call('internal/acl/authorize', { method: 'POST', query: { dc }, body, as, signal, isWrite: false })).data.map(answer => answer.Allow));
   }
   return answers;
 }

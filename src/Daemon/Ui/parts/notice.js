@@ -1,6 +1,7 @@
 // The loading, error and empty states of a screen.
 import { h } from '../core/view.js';
 import { settings } from '../core/api.js';
+import { explain } from '../core/causes.js';
 import { link } from '../core/place.js';
 import { may } from '../core/rights.js';
 import { token } from '../core/session.js';
@@ -20,7 +21,7 @@ const words = {
  * @param needs the required permission, shown if the request was denied: "node:read"
  */
 export function notice(kind, detail, { needs, title, help, action } = {}) {
-  if (detail === 'No path to datacenter') return notice(kind, '', { title: 'Unknown datacenter', help: 'Its name is mistyped, or none of its servers can be reached.', action: h('a', { href: link(settings.datacenter, 'overview') }, `Go to ${settings.datacenter}`) });
+  if (detail === explain('No path to datacenter').explanation) return notice(kind, '', { title: 'Unknown datacenter', help: 'Its name is mistyped, or none of its servers can be reached.', action: h('a', { href: link(settings.datacenter, 'overview') }, `Go to ${settings.datacenter}`) });
   const [usual, usualHelp] = words[kind] ?? words.refused;
   const denied = kind === 'denied';
   return h('section', { class: `notice ${kind}`, role: kind === 'loading' ? 'status' : null },
