@@ -1,13 +1,14 @@
 // The application shell: navigation, routing, and the connection status.
 import { h, render } from './core/view.js';
-import { call, settings } from './core/api.js';
+import { request, settings } from './core/api.js';
 import { changes, onChange, takeBack } from './core/changes.js';
-import { identity, onIdentity, refreshIdentity, resetIdentity } from './core/identity.js';
+import { identity, onIdentity, refreshIdentity } from './core/identity.js';
 import { bind, bound } from './core/keys.js';
 import { join, onSession } from './core/session.js';
 import { go, here, link, onMove } from './core/place.js';
 import { onPulse, pulse, startBeating } from './core/pulse.js';
 import { recall, wear } from './core/taste.js';
+import { poll } from './core/watch.js';
 import { clock } from './core/words.js';
 import { openDialog } from './parts/dialog.js';
 import { notice } from './parts/notice.js';
@@ -45,7 +46,12 @@ function screenOf([dc, area = '', name, part, node, id]) {
   return ['kv', 'intentions', 'overview'].includes(area) ? area : '';
 }
 
-const datacenter = () => { const [dc] = here().names; return !dc || dc === 'setting' ? last[0] ?? settings.datacenter : dc; };
+function datacenter() {
+  const { names: [first], query } = here();
+  return (first === 'setting' ? query.get('dc') : first) || settings.datacenter;
+}
+
+const settingsLink = () => datacenter() === settings.datacenter ? 'setting' : `setting?dc=${encodeURIComponent(datacenter())}`;
 const mark = () => h('svg', { viewBox: '0 0 12 12', 'aria-hidden': 'true' }, [[3, 3], [9, 3], [3, 9], [9, 9]].map(([cx, cy]) => h('circle', { cx, cy, r: 1.9 })));
 
 function frame() {
@@ -57,9 +63,9 @@ function frame() {
       datacenters.length < 2 ? dc : h('select', { 'aria-label': 'Datacenter', value: dc, onchange: event => go(link(event.target.value, area === 'setting' ? 'overview' : area)) }, datacenters.map(name => h('option', { value: name }, name)))),
     h('div', { class: 'items' },
       places.map(([name, title]) => h('a', { class: 'item', href: link(dc, name), 'aria-current': name === area ? 'page' : null }, title)),
-      h('a', { class: 'item last', href: 'setting', 'aria-current': area === 'setting' ? 'page' : null }, 'Settings')),
+      h('a', { class: 'item last', href: settingsLink(), 'aria-current': area === 'setting' ? 'page' : null }, 'Settings')),
     account(),
-    h('p', { class: pulse.state || pulse.refusal ? 'live lost' : 'live' }, { offline: 'Reconnecting', leaderless: 'No leader' }[pulse.state] ?? (pulse.refusal ? 'Rejected' : 'Live')));
+    h('p', { class: pulse.state || pulse.refusal ? 'live lost' : 'live' }, { offline: 'Reconnecting', leaderless: 'No leader' }[pulse.state] ?? (pulse.refusal ? 'Out of date' : 'Live')));
   render(old, !pulse.state ? pulse.refusal && refusal(pulse.refusal) : area !== 'overview' && `${outage()}: what you see may be out of date, and writes are unavailable.`);
 }
 
@@ -69,20 +75,20 @@ function account() {
   if (identity.state === 'anonymous' && !settings.acl) return null;
   const [label, name, href] = {
     anonymous: () => ['Not signed in', 'Sign in', signInLink], invalid: () => ['Token expired or deleted', 'Sign in', signInLink],
-    valid: () => ['Signed in as', identity.name, 'setting'], unknown: () => ['Signed in with', 'a token', 'setting'],
+    valid: () => ['Signed in as', identity.name, settingsLink()], unknown: () => ['Signed in with', 'a token', settingsLink()],
   }[identity.state]();
   return h('p', { class: 'account' }, h('small', {}, label), ' ', h('a', { href, title: name }, name));
 }
 
 const refusal = ({ kind, message }) => kind === 'denied'
   ? ['Your token can no longer read this: what you see may be out of date. ', h('a', { href: signInLink }, 'Sign in with another token')]
-  : `What you see may be out of date. Agent error: ${message}`;
+  : `What you see may be out of date: ${message}`;
 
 async function show() {
   const { names } = here(), screen = screenOf(names);
   if (screen !== 'sign-in') returnTo = location.href;
   // Each screen handles navigation within itself.
-  const now = JSON.stringify([datacenter(), screen, here().query.get('peer'), ...{ service: [names[2]], node: [names[2]], instance: [names[2], names[4], names[5]], access: names.slice(2) }[screen] ?? []]);
+  const now = JSON.stringify([datacenter(), screen, here().query.get('peer'), ...{ service: [names[2]], node: [names[2]], instance: [names[2], names[4], names[5]], access: names.slice(2), '': names }[screen] ?? []]);
   if (open === now) return frame();
   const dc = datacenter(), before = last[1] === names[1] && last[0] === dc ? last.slice(2).findLast(name => name && name !== 'instances') : undefined;
   open = now;
@@ -100,8 +106,8 @@ async function show() {
     if (!signal.aborted) await module.show(main, { dc, signal, names, before, returnTo });
   } catch (fault) {
     if (signal.aborted) return;
-    // The binary was replaced while the web UI was open.
-    render(main, notice('refused', String(fault), { title: 'This page is out of date', action: h('button', { onclick: () => location.reload() }, 'Reload') }));
+    reportError(fault);
+    render(main, notice('refused', '', { title: 'This page failed to open', help: "Reload it. If it fails again, report a bug with the error in the browser's console.", action: h('button', { onclick: () => location.reload() }, 'Reload') }));
   }
 }
 
@@ -122,12 +128,15 @@ bind('?', 'Show shortcuts', help);
 onMove(show);
 onChange(report);
 onPulse(frame);
-onPulse(() => { if (pulse.refusal?.kind === 'denied' || (!pulse.state && identity.state === 'unknown')) refreshIdentity(); });
 onIdentity(frame);
 startBeating(datacenter);
-onSession(() => { resetIdentity(); open = ''; show(); });
-resetIdentity();
+onSession(() => { open = ''; show(); });
 if (settings.acl) await join();
 else join();
-call('catalog/datacenters').then(reply => { datacenters = reply.data; frame(); }, () => {});
 show();
+// The frame stays for the life of the tab. Without the list, it names only the current datacenter.
+poll(async () => {
+  const [reply] = await Promise.all([request('catalog/datacenters').catch(() => null), refreshIdentity()]);
+  datacenters = reply?.data ?? datacenters;
+  frame();
+}, new AbortController().signal);

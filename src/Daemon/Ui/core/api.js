@@ -1,8 +1,8 @@
-// The client for the agent's HTTP API: one request function and one error type.
+// The client for the agent's HTTP API: requests and their one error type.
 import { explain } from './causes.js';
 import { standBy } from './crowd.js';
 import { parse } from './json.js';
-import { token } from './session.js';
+import { inSession, token } from './session.js';
 
 export const settings = JSON.parse(document.querySelector('meta[name=settings]').content);
 const root = new URL(settings.api, document.baseURI);
@@ -12,7 +12,8 @@ export const apiAddress = at => new URL(at, root);
 const usualTimeout = 20_000;
 const unreachable = 'The agent is not responding.';
 
-let aclPolicy = null;
+let aclPolicy = null, unknownTokenListener = () => {};
+export const onUnknownToken = listener => { unknownTokenListener = listener; };
 /** Returns the default ACL policy, allow or deny, once a response has reported it. */
 export const defaultPolicy = () => aclPolicy;
 
@@ -24,6 +25,9 @@ export class Failure extends Error {
     super(isUnknown ? `The change may or may not have been applied. ${explanation}` : explanation);
     Object.assign(this, { kind, status, isUnknown, text: cause });
   }
+
+  /** Reading an ACL object that does not exist has the same error. */
+  get isTokenUnknown() { return this.kind === 'denied' && this.text.includes('ACL not found'); }
 }
 
 /** Describes a failed write. @param unchanged what to say if the write was certainly not applied: "web was not removed" */
@@ -32,11 +36,21 @@ export const outcomeOf = (error, unchanged) => error.isUnknown ? error.message :
 /** Encodes each path segment separately, so that a name is never mistaken for a path. */
 export const path = (...segments) => segments.map(encodeURIComponent).join('/');
 
+/** Sends a request for the current user. It ends with its signal, which belongs to a screen, or else with the session. */
+export function call(at, options = {}) {
+  const reply = request(at, options).catch(error => {
+    if (error.isTokenUnknown) unknownTokenListener();
+    throw error;
+  });
+  return options.signal ? reply : inSession(reply);
+}
+
 /**
+ * Sends a request that outlives the session.
  * @param as the token for this request, if it differs from the session's token
  * @param isWrite false for a request that only reads in spite of its method, such as a transaction of get operations
  */
-export async function call(at, { query = {}, method = 'GET', body, signal, as = token(), isWrite = method !== 'GET', timeout = usualTimeout } = {}) {
+export async function request(at, { query = {}, method = 'GET', body, signal, as = token(), isWrite = method !== 'GET', timeout = usualTimeout } = {}) {
   const url = apiAddress(at);
   for (const [name, value] of Object.entries(query)) if (value !== undefined) url.searchParams.set(name, value);
   const headers = as ? { 'X-Consul-Token': as } : {};

@@ -1,7 +1,10 @@
-// Unsaved text is retained across navigation until it is saved or discarded. Only closing the tab asks for confirmation.
+// Unsaved text is retained across navigation until it is saved or discarded, or the session ends. Only closing the tab asks for confirmation.
+import { onSession } from './session.js';
+
 const drafts = new Map();
 const place = (dc, key) => `${dc}:${key}`;
 
+onSession(() => drafts.clear());
 addEventListener('beforeunload', event => {
   if ([...drafts.values()].some(draft => draft.text !== (draft.entry.text ?? ''))) event.preventDefault();
 });

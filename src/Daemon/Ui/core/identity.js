@@ -1,9 +1,11 @@
 // The identity behind the session's token.
 import { bare } from './access.js';
-import { call, settings } from './api.js';
-import { token } from './session.js';
+import { onUnknownToken, request, settings } from './api.js';
+import { endSession, onSession, token } from './session.js';
 
 const listeners = new Set();
+/** The secret that `identity` describes. */
+let identified = '';
 
 /** state: anonymous, valid, invalid, or unknown if the agent cannot identify the token. details: the token without its secret. */
 export const identity = { state: 'anonymous', details: null, get name() { return this.details.Description || this.details.AccessorID; } };
@@ -13,26 +15,37 @@ export function onIdentity(listener, signal) {
   signal?.addEventListener('abort', () => listeners.delete(listener));
 }
 
-/** Resolves to {state, details}. Allows a stale read, so that users can sign in while there is no leader. */
+/** Resolves to {state, details}. Starts with a stale read, so that users can sign in while there is no leader. */
 export async function identify(secret) {
   if (!secret) return { state: 'anonymous', details: null };
   if (!settings.acl) return { state: 'unknown', details: null };
+  const read = query => request('acl/token/self', { query, as: secret });
   try {
-    return { state: 'valid', details: bare((await call('acl/token/self', { query: { stale: '' }, as: secret })).data) };
+    // A lagging server may not know the token yet, and a revocation discards the user's drafts, so the leader must confirm it.
+    const { data } = await read({ stale: '' }).catch(error => error.isTokenUnknown ? read({}) : Promise.reject(error));
+    return { state: 'valid', details: bare(data) };
   } catch (error) {
-    return { state: error.kind === 'denied' ? 'invalid' : 'unknown', details: null };
+    return { state: error.isTokenUnknown ? 'invalid' : 'unknown', details: null };
   }
 }
 
+/** Ends the session if the token was deleted or has expired. */
 export async function refreshIdentity() {
-  const secret = token(), found = await identify(secret);
-  if (secret !== token()) return;
+  const secret = token(), found = await identify(secret), before = JSON.stringify([identity.state, identity.details]);
+  if (secret !== token() || found.state === 'unknown' || JSON.stringify([found.state, found.details]) === before) return;
   Object.assign(identity, found);
+  if (found.state === 'invalid') endSession();
   [...listeners].forEach(listener => listener());
 }
 
 /** Forgets the previous identity, so that it is not shown for the new token while that is being identified. */
-export function resetIdentity() {
-  Object.assign(identity, { state: token() ? 'unknown' : 'anonymous', details: null });
+function resetIdentity() {
+  if (identified === token()) return;
+  identified = token();
+  Object.assign(identity, { state: identified ? 'unknown' : 'anonymous', details: null });
   refreshIdentity();
 }
+
+onSession(resetIdentity);
+onUnknownToken(() => identity.state !== 'invalid' && refreshIdentity());
+resetIdentity();

@@ -28,6 +28,10 @@ const meaning = one => one && JSON.stringify([one.Permissions?.length ? one.Perm
 export const isSame = (one, other) => meaning(one) === meaning(other);
 export const isOf = (one, { source, destination, peer }) => one.SourceName === source && one.DestinationName === destination && one.SourcePeer === peer;
 
+/** Returns the intention that decides the calls between two local services, or undefined if the default applies. */
+export const deciding = (all, { source, destination }) => all
+  .filter(one => !one.SourcePeer && [source, '*'].includes(one.SourceName) && [destination, '*'].includes(one.DestinationName)).sort((a, b) => b.Precedence - a.Precedence)[0];
+
 /**
  * Selects the intentions for calls to or from a local service, and adds `isOverridden` to each. A peer's service is another service than
  * the local one of its name.

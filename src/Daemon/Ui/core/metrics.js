@@ -28,7 +28,8 @@ async function start() {
 async function throughProxy(path, headers = []) {
   const url = new URL(proxy + path.replace(/^\//, ''));
   if (!url.href.startsWith(proxy) || /%2f|%5c/i.test(url.pathname)) throw new Error(`${path} is not a metrics proxy path.`);
-  const answer = await fetch(url, { headers: [...headers, ...token() ? [['X-Consul-Token', token()]] : []], redirect: 'error', cache: 'no-store', signal: AbortSignal.timeout(patience) });
+  const answer = await fetch(url, { headers: [...headers, ...token() ? [['X-Consul-Token', token()]] : []], redirect: 'error', cache: 'no-store', signal: AbortSignal.timeout(patience) })
+    .catch(() => { throw new Error('The agent or its metrics backend is not responding. Check ui_config.metrics_proxy.base_url.'); });
   return { status: answer.status, text: await answer.text() };
 }
 

@@ -2,7 +2,7 @@
 import { hasFailed } from './cluster.js';
 import { link } from './place.js';
 import { pulse } from './pulse.js';
-import { causeOf, healthyCount, sharedNodes } from './service-health.js';
+import { causeOf, healthyCount, isMaintenance, sharedNodes } from './service-health.js';
 import { count, list, many } from './words.js';
 
 const namesOf = servers => servers.map(server => server.name);
@@ -38,23 +38,32 @@ export const serviceProblem = (dc, service, outages) => ({
   detail: [healthyCount(service), causeOf(service)].filter(Boolean).join('; '), start: outages.ofService(service.Name, service.status),
 });
 
-/** Returns the nodes that make services fail, followed by the other client agents that are not responding. */
-export function nodeProblems(dc, { members, servers }, services, outages) {
-  const shared = sharedNodes(services), reported = new Set([...shared.filter(node => node.hasFailed), ...servers].map(node => node.name));
-  const failedAgents = [...members].filter(([name, member]) => hasFailed(member) && !reported.has(name)).map(([name]) => name);
+/**
+ * Returns the nodes that make services fail, followed by the other nodes that are not responding or have a critical check.
+ * @param nodeChecks the critical checks that belong to no service
+ */
+export function nodeProblems(dc, { members, servers }, services, nodeChecks, outages) {
+  const checksOf = Map.groupBy(nodeChecks, check => check.Node), isSilent = name => members.has(name) && hasFailed(members.get(name));
+  const causeAt = name => list((checksOf.get(name) ?? []).map(check => isMaintenance(check) ? `in maintenance: ${check.Notes}` : `${check.Name || check.CheckID} is critical`));
+  const maintenanceAt = name => checksOf.get(name)?.some(isMaintenance) && causeAt(name);
+  const shared = sharedNodes(services);
+  const reported = new Set([...shared.filter(node => node.hasFailed), ...servers.filter(server => server.isMissing)].map(node => node.name));
+  const others = [...new Set([...[...members.keys()].filter(isSilent), ...checksOf.keys()])].filter(name => !reported.has(name));
   return [
     ...shared.map(({ name, hasFailed: isFailing, services: names }) => ({
       state: isFailing ? 'critical' : 'warning', title: isFailing ? `Node ${name} is failing` : `${count(names.length)} services fail on node ${name}`,
-      href: link(dc, 'nodes', name), detail: `Affects ${list(names)}`, start: isFailing && outages.ofNode(name),
+      href: link(dc, 'nodes', name), detail: [`Affects ${list(names)}`, maintenanceAt(name)].filter(Boolean).join('; '), start: isFailing && outages.ofNode(name),
     })),
-    ...failedAgents.map(name => ({ state: 'warning', title: `Node ${name} is not responding`, href: link(dc, 'nodes', name), start: outages.ofNode(name) })),
+    ...others.map(name => ({
+      state: 'critical', title: `Node ${name} is ${isSilent(name) ? 'not responding' : 'failing'}`, href: link(dc, 'nodes', name), detail: !isSilent(name) && causeAt(name), start: outages.ofNode(name),
+    })),
   ];
 }
 
 /** Returns the two most important facts as one sentence, or an empty string if there is no problem. */
 export function headlineOf({ error }, { ofDoctor, ofServers, down, degraded, ofNodes }) {
   if (error?.kind === 'leaderless') return 'The cluster has no leader: writes are unavailable';
-  if (error?.kind === 'offline') return 'The agent is not responding';
+  if (error?.kind === 'offline' || pulse.state === 'offline') return 'The agent is not responding';
   const clause = (some, noun, status) => some.length > 0 && (some.length > 1 ? `${count(some.length)} ${noun}s are ${status}` : `1 ${noun} is ${status}`);
   const [finding] = ofDoctor;
   const facts = [clause(down, 'service', 'down'), ofServers[0]?.headline, finding?.state === 'critical' && finding.headline, clause(degraded, 'service', 'degraded')].filter(Boolean);

@@ -1,14 +1,15 @@
 // Tracks whether the agent is reachable and the cluster has a leader. Lists use stale reads from any server, so they do not reveal this.
-import { call } from './api.js';
+import { request } from './api.js';
 
-const every = 15_000, withoutLeader = 2_000;
-const listeners = new Set();
+/** A frozen agent is noticed within `every` plus `timeout`, while a blocking query may still wait for a minute. */
+const every = 10_000, timeout = 10_000, withoutLeader = 2_000;
+const listeners = new Set(), refusals = new Map();
 const tell = () => [...listeners].forEach(listener => listener());
-let felt = 0, lastResponse = null, sinceDatacenter = null, isLoadingContact = false, again = () => {};
+let lastResponse = null, sinceDatacenter = null, isLoadingContact = false, again = () => {};
 
 /**
  * state: empty when healthy, otherwise offline or leaderless. since: the agent's last response or the last contact with a leader; null
- * if unknown. refusal: the error with which a reachable agent rejects a refresh.
+ * if unknown. refusal: the error because of which some of the displayed data is not refreshed.
  */
 export const pulse = { state: '', since: null, refusal: null, get writes() { return !this.state; } };
 
@@ -19,8 +20,7 @@ export function onPulse(listener, signal) {
 
 /** Updates the state from a response, or from a request that got none. */
 export function feel({ live, leader }) {
-  felt = Date.now();
-  if (live) lastResponse = felt;
+  if (live) lastResponse = Date.now();
   const state = !live ? 'offline' : !leader ? 'leaderless' : '';
   if (state === pulse.state) return;
   Object.assign(pulse, { state, since: live ? null : lastResponse });
@@ -28,16 +28,20 @@ export function feel({ live, leader }) {
   tell();
 }
 
-export function feelRefusal(fault) {
-  if (fault?.message === pulse.refusal?.message) return;
-  pulse.refusal = fault;
+/** @param source identifies the query, so that the success of another query does not clear the error */
+export function feelRefusal(source, fault) {
+  if (fault) refusals.set(source, fault);
+  else refusals.delete(source);
+  const [first = null] = refusals.values();
+  if (first?.message === pulse.refusal?.message) return;
+  pulse.refusal = first;
   tell();
 }
 
 async function beat(datacenter) {
-  if (document.hidden || (!pulse.state && Date.now() - felt < every / 2)) return;
+  if (document.hidden) return;
   try {
-    feel({ live: true, leader: !!(await call('status/leader', { query: { dc: datacenter() } })).data });
+    feel({ live: true, leader: !!(await request('status/leader', { query: { dc: datacenter() }, timeout })).data });
   } catch (fault) {
     if (fault.kind === 'offline' || fault.kind === 'leaderless') feel({ live: fault.kind !== 'offline', leader: false });
   }
@@ -48,7 +52,7 @@ async function beat(datacenter) {
 async function loadLastLeaderContact(dc) {
   if (isLoadingContact) return;
   isLoadingContact = true;
-  const reply = await call('catalog/service/consul', { query: { dc, stale: '' } }).catch(() => null);
+  const reply = await request('catalog/service/consul', { query: { dc, stale: '' } }).catch(() => null);
   isLoadingContact = false;
   // A server that never had a leader reports zero, or the largest possible duration.
   const since = reply && !reply.leader && reply.lastContact > 0 && reply.lastContact < Date.now() ? Date.now() - reply.lastContact : null;
@@ -65,5 +69,6 @@ export function startBeating(datacenter) {
     clearTimeout(timer);
     timer = setTimeout(() => beat(datacenter).then(again), pulse.state === 'leaderless' ? withoutLeader : every);
   };
+  document.addEventListener('visibilitychange', () => beat(datacenter));
   beat(datacenter).then(again);
 }

@@ -1,6 +1,7 @@
 // A service is down if all its instances are critical, and degraded if any other check fails. An instance with a warning counts as
-// healthy, because DNS still returns it.
-import { call } from './api.js';
+// healthy, because DNS still returns it. A failing sidecar proxy degrades its service. All screens derive health here.
+import { call, path } from './api.js';
+import { poll, watch } from './watch.js';
 import { count, list, many } from './words.js';
 
 const mostNamed = 3;
@@ -17,9 +18,57 @@ export function healthOf({ InstanceCount: total, ChecksPassing, ChecksWarning, C
   return { status, state: icons[status], healthy, healthyShare: total && healthy !== null ? healthy / total : 1 };
 }
 
-/** Builds a service summary from the instances that `health/service` returns. */
-export function summarize(instances) {
-  const checks = instances.flatMap(instance => instance.Checks), has = status => instance => instance.Checks.some(check => check.Status === status);
+export const isFailing = check => check.Status !== 'passing';
+export const isMaintenance = check => /^_(node|service)_maintenance/.test(check.CheckID);
+
+/** Returns the icon of an instance: its worst check, but at least a warning if a check of its sidecar fails. */
+function instanceState({ Checks, sidecarChecks }) {
+  const has = status => Checks.some(check => check.Status === status);
+  return has('critical') ? 'critical' : Checks.some(isFailing) || sidecarChecks.some(isFailing) ? 'warning' : Checks.length || sidecarChecks.length ? 'passing' : 'unknown';
+}
+
+/** Adds `sidecars`, `sidecarChecks` and `state` to instances in the format of `health/service`. */
+export function withSidecars(instances, proxies) {
+  const byNode = Map.groupBy(proxies, proxy => proxy.Node.Node);
+  return instances.map(instance => {
+    const { ID, Service } = instance.Service, isSidecar = ({ Service: { Proxy } }) => Proxy.DestinationServiceName === Service && (Proxy.DestinationServiceID || ID) === ID;
+    const sidecars = (byNode.get(instance.Node.Node) ?? []).filter(isSidecar);
+    const item = { ...instance, sidecars, sidecarChecks: sidecars.flatMap(proxy => proxy.Checks.filter(check => check.ServiceID)) };
+    return { ...item, state: instanceState(item) };
+  });
+}
+
+export const isProxy = instance => instance.Service.Kind === 'connect-proxy';
+
+/**
+ * Watches a service's instances, and polls its proxies. Calls onData({instances, proxies, summary}) once both are known.
+ * @param wait as for `watch`
+ */
+export function watchService({ dc, name, peer, signal, wait, onData, onFault }) {
+  let instances = null, proxies = null, proxyIndex = 0;
+  const report = () => instances && proxies && onData({ instances: withSidecars(instances, proxies), proxies, summary: summarize(instances, proxies) });
+  const refreshProxies = poll(async () => {
+    const { data, index } = await call(`health/connect/${path(name)}`, { query: { dc, peer, stale: '' }, signal }).catch(fault => {
+      if (!signal.aborted) onFault(fault);
+      throw fault;
+    });
+    if (index && index === proxyIndex) return;
+    [proxies, proxyIndex] = [data.filter(isProxy), index];
+    report();
+  }, signal);
+  watch(`health/service/${path(name)}`, {
+    query: { dc, peer }, signal, wait, onFault,
+    onData(data) {
+      if (instances) refreshProxies();
+      instances = data;
+      report();
+    },
+  });
+}
+
+/** Builds the summary that the servers build for the list of services. */
+function summarize(instances, proxies) {
+  const checks = [...instances, ...proxies].flatMap(instance => instance.Checks), has = status => instance => instance.Checks.some(check => check.Status === status);
   const number = status => checks.filter(check => check.Status === status).length, nodesOf = some => [...new Set(some.map(instance => instance.Node.Node))];
   const critical = instances.filter(has('critical'));
   const summary = {
@@ -32,14 +81,19 @@ export function summarize(instances) {
   return { ...summary, ...healthOf(summary) };
 }
 
+/** Resolves to the brief summaries of all services by name. They include the checks of proxies, and count the failing instances. */
+export async function loadBriefs(dc, signal) {
+  const { data } = await call('internal/ui/services', { query: { dc, summary: '', stale: '' }, signal });
+  return new Map(data.map(brief => [brief.Name, brief]));
+}
+
 /** Adds the instance counts to summaries in Consul's format, which counts only checks. */
 export async function addInstanceCounts(dc, services, signal) {
   const failing = services.filter(service => (service.ChecksCritical || service.ChecksWarning) && (service.Datacenter || dc) === dc);
   if (!failing.length) return;
   // After an error, the screens show check counts instead.
-  const briefs = (await call('internal/ui/services', { query: { dc, summary: '', stale: '' }, signal }).catch(() => null))?.data ?? [];
-  const byName = new Map(briefs.map(brief => [brief.Name, brief]));
-  for (const service of failing) service.Failing = byName.get(service.Name)?.Failing;
+  const briefs = await loadBriefs(dc, signal).catch(() => null);
+  for (const service of failing) service.Failing = briefs?.get(service.Name)?.Failing;
 }
 
 /** "0 of 3 healthy". A service that is degraded although all instances are healthy counts those without a warning: "2 of 3 passing". */

@@ -5,7 +5,7 @@ import { keep, recall } from './taste.js';
 const name = `consul-session ${document.baseURI}`, epochName = `session-epoch ${document.baseURI}`;
 const siblings = new BroadcastChannel(name);
 const listeners = new Set();
-let secret = restore(), answered = () => {};
+let secret = restore(), epoch = recall(epochName), generation = 0, answered = () => {};
 
 /** Each sign-in and sign-out starts a new epoch. A tab that was closed or suspended at that time must not restore its old token. */
 function restore() {
@@ -17,7 +17,7 @@ function restore() {
   return '';
 }
 
-function store(epoch) {
+function store() {
   try {
     if (secret) sessionStorage.setItem(name, JSON.stringify({ secret, epoch }));
     else sessionStorage.removeItem(name);
@@ -33,16 +33,34 @@ siblings.onmessage = ({ data }) => {
   }
 };
 
+// A page in the browser's back/forward cache receives no messages.
+addEventListener('pageshow', ({ persisted }) => {
+  if (!persisted || epoch === recall(epochName)) return;
+  take({ secret: '', epoch: recall(epochName) });
+  join();
+});
+
 function take(session) {
   const isChange = session.secret !== secret;
-  secret = session.secret;
-  store(session.epoch);
-  if (isChange) listeners.forEach(listener => listener());
+  ({ secret, epoch } = session);
+  store();
+  if (isChange) endSession();
 }
 
 export const token = () => secret;
-/** Registers a listener that is called when the user signs in or out in any tab. */
+/** Registers a listener that is called when the user signs in or out in any tab, or the token is revoked. It must forget the user's data. */
 export const onSession = listener => listeners.add(listener);
+
+export function endSession() {
+  generation++;
+  listeners.forEach(listener => listener());
+}
+
+/** Returns a promise that never settles if the session ends first, so that no work of one user resumes under the next. */
+export function inSession(promise) {
+  const mine = generation;
+  return promise.finally(() => mine !== generation && new Promise(() => {}));
+}
 
 /** An empty value signs out. */
 export function signIn(value) {

@@ -1,5 +1,8 @@
 // Modal dialogs. Escape always cancels.
 import { h, render } from '../core/view.js';
+import { onSession } from '../core/session.js';
+
+onSession(() => document.querySelectorAll('dialog').forEach(dialog => dialog.close()));
 
 /**
  * Opens a dialog. Resolves to the value passed to close(), or to undefined.

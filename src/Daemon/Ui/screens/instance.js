@@ -1,16 +1,15 @@
 // One service instance: health checks with their full output, address, metadata and service mesh settings.
 import { h, render } from '../core/view.js';
-import { call, path } from '../core/api.js';
+import { call, outcomeOf, path } from '../core/api.js';
 import { changed } from '../core/changes.js';
 import { currentPeer, withPeer } from '../core/imports.js';
 import { outageTimes } from '../core/outages.js';
 import { onPulse } from '../core/pulse.js';
 import { onRights, writing } from '../core/rights.js';
+import { isFailing, isProxy, watchService } from '../core/service-health.js';
 import { shell } from '../core/shell.js';
-import { turns } from '../core/turns.js';
-import { watch } from '../core/watch.js';
 import { go, link } from '../core/place.js';
-import { addressOf, checkList, facts, stateOf } from '../parts/checks.js';
+import { addressOf, checkList, facts } from '../parts/checks.js';
 import { confirm } from '../parts/dialog.js';
 import { sign } from '../parts/health.js';
 import { notice } from '../parts/notice.js';
@@ -18,21 +17,21 @@ import { notice } from '../parts/notice.js';
 export function show(host, { dc, signal, names }) {
   const [, , name, , node, id] = names, peer = currentPeer(), serviceLink = withPeer(link(dc, 'services', name), peer);
   let part = names[6];
-  let item = null, proxies = [], fault = null, found = false;
-  const turn = turns(), outages = outageTimes({ dc, signal, draw, query: { node } });
+  let item = null, fault = null, found = false;
+  const outages = outageTimes({ dc, signal, draw, query: { node } });
 
   function draw() {
     if (!item) {
       return render(host, fault ? notice(fault.kind, fault.message, { needs: `service:read on "${name}"` }) : !found ? notice('loading')
         : notice('missing', `${id} on ${node}`, { title: 'No such instance', help: 'It may have been removed.', action: h('a', { href: serviceLink }, `All instances of ${name}`) }));
     }
-    const { Service: service, Checks: checks } = item;
-    const proxy = service.Kind === 'connect-proxy' ? service.Proxy : proxies.find(other => other.Node === node && other.ServiceProxy?.DestinationServiceID === id)?.ServiceProxy;
+    const service = item.Service, checks = [...item.Checks, ...item.sidecarChecks];
+    const proxy = (isProxy(item) ? item : item.sidecars[0])?.Service.Proxy;
     const exposed = proxy?.Expose?.Paths ?? [], upstreams = proxy?.Upstreams ?? [];
     render(host, h('div', { class: 'page' },
       h('header', { class: 'thing' },
         h('p', { class: 'soft' }, h('a', { href: serviceLink }, name), ' on ', peer ? `${node}, imported from ${peer}` : h('a', { href: link(dc, 'nodes', node) }, node)),
-        h('h1', {}, sign(stateOf(checks)), id || name)),
+        h('h1', {}, sign(item.state), id || name)),
       h('section', { id: 'health-checks' }, h('h2', {}, 'Checks'), checks.length ? checkList(checks, outages) : h('p', { class: 'soft' }, 'No health checks, so the status is unknown.')),
       h('section', { id: 'addresses' }, h('h2', {}, 'Address'), facts([['Address', addressOf(item)],
         ...(service.Ports ?? []).map(port => [`Port ${port.Name}`, port.Default ? `${port.Port} (default)` : `${port.Port}`]), ['Tags', (service.Tags ?? []).join(', ')], ['Weight', service.Weights && `${service.Weights.Passing} when passing, ${service.Weights.Warning} when warning`],
@@ -67,7 +66,7 @@ export function show(host, { dc, signal, names }) {
     try {
       await call('catalog/deregister', { method: 'PUT', body: JSON.stringify({ Datacenter: dc, Node: node, ServiceID: id }) });
     } catch (problem) {
-      return changed(`${id} was not removed: ${problem.message}`);
+      return changed(outcomeOf(problem, `${id} was not removed`));
     }
     changed(`Removed ${id} on ${node}`, () => register(before));
     if (!signal.aborted) go(link(dc, 'services', name), { replace: true });
@@ -84,17 +83,14 @@ export function show(host, { dc, signal, names }) {
   draw();
   onPulse(draw, signal);
   onRights(draw, signal);
-  watch(`health/service/${path(name)}`, {
-    query: { dc, peer }, signal,
-    async onData(data) {
-      item = data.find(each => each.Node.Node === node && each.Service.ID === id) ?? null;
+  watchService({
+    dc, name, peer, signal,
+    onData({ instances }) {
+      item = instances.find(each => each.Node.Node === node && each.Service.ID === id) ?? null;
       found = true;
+      fault = null;
       draw();
-      if (peer) return;
-      outages.refresh(item?.Checks.some(check => check.Status !== 'passing'));
-      if (!item || item.Service.Kind) return;
-      const counts = turn(), now = (await call(`catalog/connect/${path(name)}`, { query: { dc }, signal }).catch(() => null))?.data ?? [];
-      if (counts()) { proxies = now; draw(); }
+      outages.refresh(!peer && item && [...item.Checks, ...item.sidecarChecks].some(isFailing));
     },
     onFault(now) { if (!item) { fault = now; draw(); } },
   });

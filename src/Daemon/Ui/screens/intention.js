@@ -1,10 +1,10 @@
 // One intention: its details and its edit form.
 import { h } from '../core/view.js';
-import { call } from '../core/api.js';
+import { call, outcomeOf } from '../core/api.js';
 import { changed } from '../core/changes.js';
 import { draftOf, dropDraft, keepDraft } from '../core/drafts.js';
 import { change } from '../core/intention-store.js';
-import { intentionLink, isOf, isSame } from '../core/intentions.js';
+import { deciding, intentionLink, isOf, isSame } from '../core/intentions.js';
 import { go, link } from '../core/place.js';
 import { writing } from '../core/rights.js';
 import { catchUp, sleep } from '../core/watch.js';
@@ -20,10 +20,10 @@ export function intention({ dc, signal, draw, all }) {
 
   const place = `${dc} intentions`, draftName = () => JSON.stringify([creating, names]);
   const now = () => all()?.find(each => isOf(each, names)) ?? null;
-  const begin = (from, one) => ({ ...from, seen: one, action: one?.Permissions?.length ? 'some' : one?.Action ?? 'allow', description: one?.Description ?? '', rules: one?.Permissions ? JSON.stringify(one.Permissions, null, 2) : example });
+  const begin = (from, one) => ({ ...from, seen: one, action: one?.Permissions?.length ? 'some' : one?.Action ?? from.action, description: one?.Description ?? '', rules: one?.Permissions ? JSON.stringify(one.Permissions, null, 2) : example });
 
   function show(wanted, isNew) {
-    if (creating === isNew && names?.source === wanted?.source && names?.destination === wanted?.destination && names?.peer === wanted?.peer) return;
+    if (JSON.stringify([isNew, wanted]) === draftName()) return;
     names = wanted;
     creating = isNew;
     const kept = draftOf(place, draftName());
@@ -38,21 +38,25 @@ export function intention({ dc, signal, draw, all }) {
   async function ask() {
     asking.abort();
     asking = new AbortController();
-    verdict = '';
     const mine = AbortSignal.any([signal, asking.signal]), { source, destination } = draft;
-    if (!source || !destination || source === '*' || destination === '*') return;
+    if (!all() || !source || !destination || source === '*' || destination === '*') return;
     await sleep(200, mine);
     if (mine.aborted) return;
     const reply = await call('connect/intentions/check', { query: { dc, source, destination }, signal: mine }).catch(() => null);
-    if (!reply || mine.aborted) return;
-    verdict = `Currently ${words({ SourceName: source, DestinationName: destination, Action: reply.data.Allowed ? 'allow' : 'deny' })}.`;
+    if (mine.aborted) return;
+    // The check knows only connections, and reports an intention with HTTP permissions as a denial.
+    const { Permissions } = deciding(all(), { source, destination }) ?? {};
+    verdict = reply ? `Currently ${words({ SourceName: source, DestinationName: destination, Action: reply.data.Allowed ? 'allow' : 'deny', Permissions })}.` : '';
     draw();
   }
 
   function set(values) {
     draft = { ...draft, ...values };
     keepDraft(place, draftName(), { text: JSON.stringify(draft), entry: { text: JSON.stringify(begin(names, draft.seen)) } });
-    if (creating && (values.source ?? values.destination) !== undefined) ask();
+    if (creating && (values.source ?? values.destination) !== undefined) {
+      verdict = '';
+      ask();
+    }
     draw();
   }
 
@@ -99,7 +103,7 @@ export function intention({ dc, signal, draw, all }) {
       draft = null;
       go(next, { replace: true });
     } catch (problem) {
-      changed(`Nothing was changed: ${problem.message}`);
+      changed(outcomeOf(problem, 'Nothing was changed'));
     } finally {
       busy = false;
       draw();
@@ -141,7 +145,7 @@ export function intention({ dc, signal, draw, all }) {
         h('select', { 'aria-label': 'Action', value: draft.action, onchange: event => set({ action: event.target.value }) }, h('option', { value: 'allow' }, 'may call'), h('option', { value: 'deny' }, 'may not call'), h('option', { value: 'some' }, 'may send some requests to')),
         side('destination', 'Destination')),
       creating && h('datalist', { id: 'service-names' }, offered().map(name => h('option', { value: name }))),
-      verdict && h('p', { class: 'soft' }, verdict),
+      verdict && h('p', { class: 'soft' }, verdict, all().some(each => isOf(each, draft)) && [' ', h('a', { href: intentionLink(dc, draft.source, draft.destination) }, 'Open the existing intention')]),
       draft.action === 'some' && h('label', {}, h('span', { class: 'soft' }, 'Permissions as JSON; the first match applies. The destination must use HTTP.'), h('textarea', { name: 'rules', value: draft.rules, spellcheck: 'false', oninput: event => set({ rules: event.target.value }) })),
       !one && h('p', { class: 'fault' }, 'Permissions must be a non-empty JSON array.'),
       h('label', {}, h('span', { class: 'soft' }, 'Description'), h('input', { name: 'description', value: draft.description, maxlength: 512, oninput: event => set({ description: event.target.value }) })),
@@ -155,5 +159,5 @@ export function intention({ dc, signal, draw, all }) {
     draw();
   }
 
-  return { show, view, edit, get isOpen() { return !!names; }, get names() { return creating ? null : names; } };
+  return { show, view, edit, refresh: () => creating && draft && ask(), get isOpen() { return !!names; }, get names() { return creating ? null : names; } };
 }

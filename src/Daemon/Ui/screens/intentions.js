@@ -24,7 +24,7 @@ export function show(host, { dc, signal }) {
     const { names, query } = here();
     text = query.get('filter') ?? '';
     chosen = (query.get('access') ?? '').split(',').filter(kind => kinds[kind]);
-    one.show(names[2] === 'create' ? { source: query.get('source') ?? '', destination: query.get('destination') ?? '' } : namesOf(names[2], currentPeer()), names[2] === 'create');
+    one.show(names[2] === 'create' ? { source: query.get('source') ?? '', destination: query.get('destination') ?? '', action: query.get('action') === 'deny' ? 'deny' : 'allow' } : namesOf(names[2], currentPeer()), names[2] === 'create');
     draw();
   }
 
@@ -80,6 +80,7 @@ export function show(host, { dc, signal }) {
       const place = each => each.DestinationName === '*' ? '\uffff' : each.DestinationName;
       all = data.sort((a, b) => place(a) < place(b) ? -1 : place(a) > place(b) ? 1 : b.Precedence - a.Precedence);
       fault = null;
+      one.refresh();
       draw();
     },
     onFault(now) { if (!all) { fault = now; draw(); } },

@@ -1,13 +1,13 @@
 // One node: health checks, service instances, round-trip times and lock sessions.
 import { h, render } from '../core/view.js';
-import { call, path } from '../core/api.js';
+import { call, outcomeOf, path } from '../core/api.js';
 import { changed } from '../core/changes.js';
 import { loadMembers, productOf } from '../core/cluster.js';
 import { outageTimes } from '../core/outages.js';
 import { onPulse } from '../core/pulse.js';
 import { onRights, writing } from '../core/rights.js';
-import { turns } from '../core/turns.js';
-import { watch } from '../core/watch.js';
+import { isFailing, isProxy, withSidecars } from '../core/service-health.js';
+import { catchUp, poll, watch } from '../core/watch.js';
 import { here, link, onMove } from '../core/place.js';
 import { count } from '../core/words.js';
 import { checkList, facts, stateOf } from '../parts/checks.js';
@@ -18,10 +18,13 @@ import { empty, notice } from '../parts/notice.js';
 import { distances } from '../parts/distances.js';
 import '../parts/row-list.js';
 
+/** Coordinates and versions change slowly, and both lists cover all nodes. */
+const detailsInterval = 60_000;
+
 export function show(host, { dc, signal, names }) {
   const name = names[2], address = link(dc, 'nodes', name);
-  let node = null, sessions = null, coordinates = null, fault = null, member = null;
-  const turn = turns(), outages = outageTimes({ dc, signal, draw, query: { node: name } });
+  let node = null, sessions = null, sessionsFault = null, coordinates = null, fault = null, member = null;
+  const outages = outageTimes({ dc, signal, draw, query: { node: name } });
 
   const parts = {
     'health-checks': () => node.Checks.length ? checkList(node.Checks, outages) : h('p', { class: 'soft' }, 'No health checks, so the status is unknown.'),
@@ -45,12 +48,13 @@ export function show(host, { dc, signal, names }) {
   function instances() {
     if (!node.Services.length) return empty('No instances on this node');
     const checks = Object.groupBy(node.Checks, check => check.ServiceID);
-    const items = node.Services.map(service => ({ ...service, Address: service.Address || node.Address, state: stateOf([...checks[''] ?? [], ...checks[service.ID] ?? []]) })).sort((a, b) => rank[a.state] - rank[b.state]);
+    const all = node.Services.map(Service => ({ Node: node, Service, Checks: [...checks[''] ?? [], ...checks[Service.ID] ?? []] }));
+    const items = withSidecars(all, all.filter(isProxy)).map(({ Service, state }) => ({ ...Service, Address: Service.Address || node.Address, state })).sort((a, b) => rank[a.state] - rank[b.state]);
     return h('row-list', { class: 'linked', 'aria-label': 'Instances', items, keyOf: item => item.ID, link: item => link(dc, 'services', item.Service, 'instances', name, item.ID), row });
   }
 
   function locks() {
-    if (!sessions) return null;
+    if (!sessions) return sessionsFault && notice(sessionsFault.kind, sessionsFault.message, { needs: `session:read on "${name}"` });
     if (!sessions.length) return h('p', { class: 'soft' }, 'This node has no sessions.');
     return h('ul', { class: 'checks-list' }, sessions.map(session => h('li', { key: session.ID },
       h('h3', {}, session.Name || 'Unnamed', h('button', { class: 'plain', ...writing(dc, 'session', name), onclick: () => end(session) }, 'Destroy')),
@@ -64,29 +68,30 @@ export function show(host, { dc, signal, names }) {
       await call(`session/destroy/${path(session.ID)}`, { method: 'PUT', query: { dc } });
       changed(`Destroyed session ${what}`);
     } catch (problem) {
-      changed(`The session was not destroyed: ${problem.message}`);
+      changed(outcomeOf(problem, 'The session was not destroyed'));
     }
-    more();
-  }
-
-  async function more() {
-    const counts = turn();
-    const [held, far] = await Promise.allSettled([call(`session/node/${path(name)}`, { query: { dc }, signal }), call('coordinate/nodes', { query: { dc }, signal })]);
-    if (signal.aborted || !counts()) return;
-    sessions = held.value?.data ?? [];
-    coordinates = far.value?.data ?? [];
-    if (node) draw();
+    catchUp();
   }
 
   draw();
-  // The version is optional: external nodes have no agent.
-  loadMembers(dc, signal).then(members => { member = members.get(name); draw(); }, () => {});
+  poll(async () => {
+    // Both are optional: external nodes have no agent.
+    const [members, far] = await Promise.allSettled([loadMembers(dc, signal), call('coordinate/nodes', { query: { dc }, signal })]);
+    member = members.value?.get(name);
+    coordinates = far.value?.data ?? [];
+    draw();
+  }, signal, detailsInterval);
+  watch(`session/node/${path(name)}`, {
+    query: { dc }, signal, wait: null,
+    onData(data) { sessions = data; draw(); },
+    onFault(now) { sessionsFault = now; draw(); },
+  });
   onMove(() => node && draw(), signal);
   onPulse(draw, signal);
   onRights(draw, signal);
   watch(`internal/ui/node/${path(name)}`, {
     query: { dc }, signal,
-    onData(data) { node = data; fault = null; draw(); more(); outages.refresh(node.Checks.some(check => check.Status !== 'passing')); },
+    onData(data) { node = data; fault = null; draw(); outages.refresh(node.Checks.some(isFailing)); },
     onFault(now) { if (now.kind === 'missing') node = null; if (!node) { fault = now; draw(); } },
   });
 }

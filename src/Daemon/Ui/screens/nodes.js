@@ -1,10 +1,9 @@
 // All nodes of a datacenter.
 import { h, render } from '../core/view.js';
 import { hasFailed, loadCluster, productOf } from '../core/cluster.js';
-import { watch } from '../core/watch.js';
+import { poll, watch } from '../core/watch.js';
 import { link } from '../core/place.js';
 import { onRights } from '../core/rights.js';
-import { turns } from '../core/turns.js';
 import { many } from '../core/words.js';
 import { columns } from '../parts/columns.js';
 import { filtered } from '../parts/filter.js';
@@ -14,7 +13,6 @@ import '../parts/row-list.js';
 
 export function show(host, { dc, signal, before }) {
   let all = null, fault = null, cluster = null;
-  const turn = turns();
   const filter = filtered({ title: 'Nodes', one: 'node', hint: 'Search by name or address', draw, signal });
 
   function draw() {
@@ -43,17 +41,21 @@ export function show(host, { dc, signal, before }) {
 
   draw();
   onRights(draw, signal);
+  const refreshCluster = poll(async () => {
+    cluster = await loadCluster(dc, signal);
+    all &&= rankFailedAgents(all);
+    draw();
+  }, signal);
   watch('internal/ui/nodes', {
     query: { dc, summary: '' }, signal,
-    async onData(data) {
+    onData(data) {
+      if (all) refreshCluster();
       all = data.map(item => ({ ...sumUp(item), sought: `${item.Node} ${item.Address}`.toLowerCase() }));
       for (const item of all) item.state = worst(item);
       all = rankFailedAgents(all);
       all.sort((a, b) => a.Node.localeCompare(b.Node, 'en', { numeric: true }));
       fault = null;
       draw();
-      const isLatest = turn(), current = await loadCluster(dc, signal).catch(() => null);
-      if (current && isLatest() && !signal.aborted) { cluster = current; all = rankFailedAgents(all); draw(); }
     },
     onFault(now) { if (!all) { fault = now; draw(); } },
   });

@@ -4,7 +4,7 @@ import { call, settings } from '../core/api.js';
 import { alive, hasFailed, loadCluster, productOf } from '../core/cluster.js';
 import { doctorFindings } from '../core/findings.js';
 import { outageTimes } from '../core/outages.js';
-import { sleep, watch } from '../core/watch.js';
+import { poll, watch } from '../core/watch.js';
 import { go, link } from '../core/place.js';
 import { headlineOf, nodeProblems, serverProblems, serviceProblem } from '../core/problems.js';
 import { onPulse } from '../core/pulse.js';
@@ -27,7 +27,7 @@ const fewestDots = 30;
 const statuses = [['down', 'critical'], ['degraded', 'warning'], ['healthy', 'passing']];
 
 export function show(host, { dc, signal }) {
-  let services = null, servicesError = null, byStatus = {}, cluster = null, charts = null, chartsDue = 0, resting = new AbortController();
+  let services = null, servicesError = null, byStatus = {}, cluster = null, charts = null, chartsDue = 0, nodeChecks = null;
   const outages = outageTimes({ dc, signal, draw }), findings = doctorFindings({ dc, signal, draw }), signIn = signInForm({ draw });
 
   function draw() {
@@ -56,12 +56,13 @@ export function show(host, { dc, signal }) {
     const ofServers = serverProblems(dc, cluster, outages);
     // The servers register the service "consul", whose failures `ofServers` already reports.
     const [down, degraded] = ['down', 'degraded'].map(status => (byStatus[status] ?? []).filter(service => service.Name !== 'consul' || !ofServers.length));
-    return { ofDoctor: findings.list, ofServers, down, degraded, ofNodes: nodeProblems(dc, cluster, [...down, ...degraded], outages) };
+    return { ofDoctor: findings.list, ofServers, down, degraded, ofNodes: nodeProblems(dc, cluster, [...down, ...degraded], nodeChecks ?? [], outages) };
   }
 
   /** Claims no more than the token can see. */
   function calmHeadline() {
     if (!services) return 'Service health is unknown';
+    if (!nodeChecks) return 'Node health is unknown';
     return cluster.error || !may(dc, 'read', 'service') || !may(dc, 'read', 'node') ? 'No outages visible to this token' : 'No outages';
   }
 
@@ -91,44 +92,39 @@ export function show(host, { dc, signal }) {
   }
 
   async function refresh() {
-    while (!signal.aborted) {
-      resting = new AbortController();
-      if (!document.hidden) {
-        // The history describes the agent that serves the UI, so it says nothing about another datacenter.
-        const needsHistory = dc === settings.datacenter && Date.now() >= chartsDue;
-        const [current, history] = await Promise.all([loadCluster(dc, signal, cluster ?? {}), needsHistory && call('internal/ui/history', { signal }).catch(() => null)]);
-        if (signal.aborted) return;
-        cluster = current;
-        if (history) {
-          charts = history.data.length > 1 && chartsOf(history.data);
-          chartsDue = Date.now() + Math.min(longestChartInterval, history.data.length * refreshInterval / 10);
-        }
-        draw();
-        if (cluster.error?.kind !== 'denied') findings.refresh();
-        // The failure of a node without services does not change the service list.
-        if ([...cluster.members.values()].some(hasFailed)) outages.refresh(true);
-      }
-      await sleep(refreshInterval, resting.signal);
+    // The history describes the agent that serves the UI, so it says nothing about another datacenter.
+    const needsHistory = dc === settings.datacenter && Date.now() >= chartsDue, optional = (at, query) => call(at, { query, signal }).catch(() => null);
+    // The failure of a node without services does not change the service list.
+    const [current, critical, history] = await Promise.all([
+      loadCluster(dc, signal, cluster ?? {}), optional('health/state/critical', { dc, stale: '', filter: 'ServiceID == ""' }), needsHistory && optional('internal/ui/history')]);
+    if (signal.aborted) return;
+    cluster = current;
+    nodeChecks = critical?.data;
+    if (history) {
+      charts = history.data.length > 1 && chartsOf(history.data);
+      chartsDue = Date.now() + Math.min(longestChartInterval, history.data.length * refreshInterval / 10);
     }
+    draw();
+    if (cluster.error?.kind !== 'denied') findings.refresh();
+    if (nodeChecks?.length || [...cluster.members.values()].some(hasFailed)) outages.refresh(true);
   }
 
-  const wake = () => resting.abort(), serverService = () => JSON.stringify(services?.find(service => service.Name === 'consul'));
-  signal.addEventListener('abort', wake);
-  document.addEventListener('visibilitychange', wake, { signal });
-  onPulse(() => { wake(); draw(); }, signal);
+  const wake = poll(refresh, signal, refreshInterval);
+  /** Describes what the service list says about the servers and the failed nodes. */
+  const nodeFacts = () => JSON.stringify([services.find(service => service.Name === 'consul'), [...new Set(services.flatMap(service => service.Failing?.FailedNodes ?? []))]]);
+  onPulse(draw, signal);
   onRights(draw, signal);
   draw();
-  refresh().catch(error => { if (!signal.aborted) throw error; });
   watch('internal/ui/services', {
     query: { dc, summary: '' }, signal,
     onData(data) {
-      const before = serverService();
+      const before = services && nodeFacts();
       services = data.filter(service => service.Kind !== 'connect-proxy').map(service => Object.assign(service, healthOf(service)));
       byStatus = Object.groupBy(services, service => service.status);
       byStatus.degraded?.sort((a, b) => a.healthyShare - b.healthyShare);
-      if (before && before !== serverService()) wake();
+      if (before && before !== nodeFacts()) wake();
       draw();
-      outages.refresh(byStatus.down || byStatus.degraded);
+      outages.refresh(byStatus.down || byStatus.degraded || nodeChecks?.length);
     },
     onFault(error) { if (!services) { servicesError = error; draw(); } },
   });

@@ -2,16 +2,14 @@
 import { h } from '../core/view.js';
 import { path } from '../core/api.js';
 import { link } from '../core/place.js';
-import { addInstanceCounts, healthOf, healthyCount, statusNames } from '../core/service-health.js';
-import { turns } from '../core/turns.js';
-import { watch } from '../core/watch.js';
+import { healthOf, healthyCount, loadBriefs, statusNames } from '../core/service-health.js';
+import { poll, watch } from '../core/watch.js';
 import { sign } from '../parts/health.js';
 import { empty, notice } from '../parts/notice.js';
 import '../parts/row-list.js';
 
 export function gateway({ dc, name, signal, draw }) {
-  let all = null, fault = null;
-  const turn = turns();
+  let linked = null, all = null, fault = null;
 
   function view() {
     if (!all) return fault ? notice(fault.kind, fault.message, { needs: `service:read on "${name}"` }) : notice('loading');
@@ -24,17 +22,19 @@ export function gateway({ dc, name, signal, draw }) {
     h('span', { class: 'said' }, (item.GatewayConfig?.Addresses ?? []).join(', ')),
     h('span', { class: 'side' }, healthyCount(item))];
 
-  watch(`internal/ui/gateway-services-nodes/${path(name)}`, {
-    query: { dc }, signal,
-    async onData(data) {
-      const isLatest = turn();
-      await addInstanceCounts(dc, data, signal);
-      if (signal.aborted || !isLatest()) return;
-      all = data.map(item => ({ ...item, ...healthOf(item) }));
-      fault = null;
-      draw();
-    },
-    onFault(now) { if (!all) { fault = now; draw(); } },
-  });
+  // The gateway's summaries omit the checks of sidecar proxies.
+  const refresh = poll(async () => {
+    if (!linked) return;
+    const briefs = await loadBriefs(dc, signal).catch(error => { if (!all) show(error); throw error; });
+    all = linked.map(({ Name, GatewayConfig }) => ({ InstanceCount: 0, ...briefs.get(Name), Name, GatewayConfig })).map(item => ({ ...item, ...healthOf(item) }));
+    show(null);
+  }, signal);
+
+  function show(error) {
+    fault = error;
+    draw();
+  }
+
+  watch(`internal/ui/gateway-services-nodes/${path(name)}`, { query: { dc }, signal, onData(data) { linked = data; refresh(); }, onFault: show });
   return { view };
 }

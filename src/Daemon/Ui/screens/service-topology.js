@@ -49,11 +49,11 @@ export function topology({ dc, name, kind, signal, draw }) {
 
   function card(peer, [source, destination]) {
     const action = actionOf(peer), { HasExact } = peer.Intention;
-    const rule = HasExact ? intentionLink(dc, source, destination) : `${link(dc, 'intentions', 'create')}?source=${encodeURIComponent(source)}&destination=${encodeURIComponent(destination)}`;
+    const rule = HasExact ? intentionLink(dc, source, destination) : `${link(dc, 'intentions', 'create')}?${new URLSearchParams({ source, destination, action: action === 'deny' ? 'allow' : 'deny' })}`;
     return [
       h('p', {}, sign(peer.state, statusNames[peer.status]), h('a', { class: 'name', href: link(peer.Datacenter || dc, 'services', peer.Name) }, peer.Name),
         h('span', { class: 'soft' }, [peer.Datacenter && peer.Datacenter !== dc && `in ${peer.Datacenter}`, healthyCount(peer)].filter(Boolean).join(', '))),
-      h('p', {}, badge(action), h('span', { class: 'soft' }, action === 'deny' ? h('a', { href: rule }, HasExact ? 'Edit intention' : 'Add intention') : reasons[peer.Source])),
+      h('p', {}, badge(action), action !== 'deny' && h('span', { class: 'soft' }, reasons[peer.Source]), h('a', { class: 'soft', href: rule }, HasExact ? 'Edit intention' : 'Add intention')),
     ];
   }
 

@@ -1,13 +1,12 @@
 // One service: its instances, their failing checks, and its service mesh tabs.
 import { h, render } from '../core/view.js';
-import { path, settings } from '../core/api.js';
+import { settings } from '../core/api.js';
 import { currentPeer, withPeer } from '../core/imports.js';
 import { outageTimes } from '../core/outages.js';
-import { causeOf, healthyCount, statusNames, summarize } from '../core/service-health.js';
-import { watch } from '../core/watch.js';
+import { causeOf, healthyCount, isFailing, isMaintenance, statusNames, watchService } from '../core/service-health.js';
 import { here, link, onMove } from '../core/place.js';
 import { count, list, many, since } from '../core/words.js';
-import { addressOf, byTrouble, stateOf } from '../parts/checks.js';
+import { addressOf, byTrouble } from '../parts/checks.js';
 import { columns } from '../parts/columns.js';
 import { filtered } from '../parts/filter.js';
 import { sign } from '../parts/health.js';
@@ -32,7 +31,7 @@ const parts = {
 
 export function show(host, { dc, signal, names, before }) {
   const name = names[2], peer = currentPeer();
-  let all = null, summary = null, fault = null, open = null, part = null, leaving = new AbortController();
+  let all = null, proxies = [], summary = null, fault = null, open = null, part = null, leaving = new AbortController();
   const filter = filtered({ title: name, one: 'instance', hint: 'Search by ID, node or tag', draw, signal });
   const outages = outageTimes({ dc, signal, draw, query: { service: name } });
 
@@ -46,30 +45,34 @@ export function show(host, { dc, signal, names, before }) {
     const tags = [...new Set(all.flatMap(item => item.Service.Tags ?? []))].sort(), more = Object.entries(others());
     render(host, part ? h('header', { key: 'head', class: 'head' }, h('h1', {}, name)) : filter.head(all),
       h('p', { class: 'below-head' },
-        !part && health(),
+        health(),
         peer && h('span', { class: 'soft' }, `imported from ${peer}`),
         kind() && h('span', { class: 'soft' }, kind()),
-        tags.map(tag => h('span', { class: 'tag' }, tag)),
-        settings.dashboards.service && h('a', { href: dashboard(settings.dashboards.service), target: '_blank', rel: 'noreferrer' }, 'Dashboard')),
+        settings.dashboards.service && h('a', { href: dashboard(settings.dashboards.service), target: '_blank', rel: 'noreferrer' }, 'Dashboard'),
+        tags.length > 0 && h('span', { class: 'tags', role: 'group', 'aria-label': 'Tags', tabindex: 0 }, tags.map(tag => h('span', { class: 'tag' }, tag)))),
       more.length > 0 && tabs('Service sections', link(dc, 'services', name), [['instances', 'Instances', count(all.length)], ...more.map(([id, [title]]) => [id, title])], part ? open : 'instances'),
       part ? part.view() : instances());
   }
 
-  /** Shown only with the instances, because the other tabs do not watch them. */
   const health = () => h('span', { class: 'health' }, h('b', { class: `status ${summary.status}` }, statusNames[summary.status]), ' ',
     [since(outages.ofService(name, summary.status)), healthyCount(summary), causeOf(summary)].filter(Boolean).join('; '));
 
   function row(item) {
-    const failing = byTrouble(item.Checks).filter(check => check.Status !== 'passing');
+    const failing = [...byTrouble(item.Checks), ...byTrouble(item.sidecarChecks)].filter(isFailing), [first] = failing, number = item.Checks.length + item.sidecarChecks.length;
     return [
       sign(item.state),
       h('span', { class: 'name' }, item.Service.ID || item.Service.Service),
       h('span', { class: 'cell' }, item.Node.Node),
       h('span', { class: 'cell wide-only' }, addressOf(item)),
       h('span', { class: failing.length ? 'cell failing' : 'cell' }, failing.length
-        ? `${failing[0].Name || failing[0].CheckID} ${failing[0].Status} ${since(outages.ofCheck(failing[0]))}${failing.length > 1 ? `, and ${failing.length - 1} more` : ''}`
-        : item.Checks.length ? `${many(item.Checks.length, 'check')} passing` : 'no checks'),
+        ? `${describe(first, item.sidecarChecks.includes(first))}${failing.length > 1 ? `, and ${failing.length - 1} more` : ''}`
+        : number ? `${many(number, 'check')} passing` : 'no checks'),
     ];
+  }
+
+  function describe(check, isOfSidecar) {
+    const start = since(outages.ofCheck(check)), owner = isOfSidecar ? 'sidecar: ' : '';
+    return isMaintenance(check) ? `${owner}${`in maintenance ${start}`.trim()}: ${check.Notes}` : `${owner}${check.Name || check.CheckID} ${check.Status} ${start}`.trim();
   }
 
   function instances() {
@@ -77,7 +80,7 @@ export function show(host, { dc, signal, names, before }) {
     return shown.length
       ? [columns('instances', '', 'Instance', 'Node', 'Address', 'Checks'),
         h('row-list', { key: 'instances', class: 'instances', 'aria-label': 'Instances', items: shown, keyOf: item => item.key, link: item => withPeer(link(dc, 'services', name, 'instances', item.Node.Node, item.Service.ID), peer), row, chosen: before, stamp: outages.version }),
-        failingChecks(shown)]
+        failingChecks([...shown, ...shown.length < all.length ? new Set(shown.flatMap(item => item.sidecars)) : proxies])]
       : empty('No instance matches');
   }
 
@@ -90,21 +93,20 @@ export function show(host, { dc, signal, names, before }) {
     follow();
   }
 
-  /** Runs one blocking query at a time, for the visible tab. The service kind must be loaded first. */
+  /** Runs one blocking query at a time, for the visible tab; beside another tab, the header is polled. The service kind must be loaded first. */
   function follow() {
     leaving.abort();
     leaving = new AbortController();
     const mine = AbortSignal.any([signal, leaving.signal]);
     part = all?.length && chosen() ? chosen()({ dc, name, kind: kind(), signal: mine, draw }) : null;
     draw();
-    if (part) return;
-    watch(`health/service/${path(name)}`, {
-      query: { dc, peer }, signal: mine,
+    watchService({
+      dc, name, peer, signal: mine, wait: part ? null : undefined,
       onData(data) {
-        all = data.map(item => ({ ...item, key: `${item.Node.Node}/${item.Service.ID}`, state: stateOf(item.Checks), sought: [item.Service.ID, item.Node.Node, addressOf(item), ...(item.Service.Tags ?? [])].join(' ').toLowerCase() }));
-        summary = summarize(data);
+        all = data.instances.map(item => ({ ...item, key: `${item.Node.Node}/${item.Service.ID}`, sought: [item.Service.ID, item.Node.Node, addressOf(item), ...(item.Service.Tags ?? [])].join(' ').toLowerCase() }));
+        ({ proxies, summary } = data);
         fault = null;
-        if (chosen()) return follow();
+        if (!!part !== !!(all.length && chosen())) return follow();
         draw();
         outages.refresh(!peer && (summary.ChecksCritical || summary.ChecksWarning));
       },
@@ -119,12 +121,13 @@ export function show(host, { dc, signal, names, before }) {
 
 /** The full output of the failing checks. Instances that fail in the same way share an entry. */
 function failingChecks(instances) {
-  const failing = byTrouble(instances.flatMap(item => item.Checks.filter(check => check.Status !== 'passing').map(check => ({ ...check, instance: `${item.Service.ID} on ${item.Node.Node}` }))));
-  const groups = [...Map.groupBy(failing, check => JSON.stringify([check.Status, check.Name, check.Output])).values()];
+  const failing = byTrouble(instances.flatMap(item => item.Checks.filter(isFailing).map(check => ({ ...check, instance: `${item.Service.ID} on ${item.Node.Node}` }))));
+  const groups = [...Map.groupBy(failing, check => JSON.stringify([check.Status, check.Name, check.Notes, check.Output])).values()];
   return groups.length > 0 && h('section', { key: 'failing', class: 'part failing-checks', tabindex: 0, 'aria-label': 'Failing checks' }, h('h2', {}, 'Failing checks'),
     h('ul', { class: 'checks-list' }, groups.slice(0, mostOutputs).map(checks => h('li', {},
       h('h3', {}, sign(checks[0].Status), checks[0].Name || checks[0].CheckID),
       h('p', { class: 'soft' }, list(checks.map(check => check.instance))),
+      checks[0].Notes && h('p', {}, checks[0].Notes),
       checks[0].Output && h('pre', { class: 'output' }, checks[0].Output)))),
     groups.length > mostOutputs && h('p', { class: 'soft' }, `${count(groups.length - mostOutputs)} more are not shown. Open an instance to see its checks.`));
 }

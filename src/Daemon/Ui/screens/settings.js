@@ -37,8 +37,13 @@ export function show(host, { dc, signal }) {
       h('section', {}, h('h2', {}, 'About'), h('p', {}, `Consul.Fast ${settings.version} on ${settings.node}, datacenter ${settings.datacenter}`))));
   }
 
+  function identified() {
+    draw();
+    if (settings.acl && identity.state !== 'invalid') rights.load(identity.details);
+  }
+
   onChange(draw, signal);
-  onIdentity(() => { draw(); if (settings.acl && identity.state !== 'invalid') rights.load(identity.details); }, signal);
-  draw();
+  onIdentity(identified, signal);
+  identified();
   refreshIdentity();
 }
