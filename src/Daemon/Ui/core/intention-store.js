@@ -1,6 +1,7 @@
 // Intention writes. The intentions of one destination form one config entry, which is written with check-and-set wherever the
 // API supports it. Otherwise only the single intention is written, immediately after it is read again.
 import { Failure, call, path } from './api.js';
+import { rethrowUnlessApplied } from './changes.js';
 import { isOf, isSame } from './intentions.js';
 
 const mostTries = 5;
@@ -11,16 +12,23 @@ const content = ({ Action, Permissions, Description }) => ({ ...(Permissions?.le
  * otherwise to a function that undoes the change.
  */
 export async function change(dc, names, seen, wanted) {
-  let refused;
+  const find = all => all.find(one => isOf(one, names)) ?? null;
+  let refused, undo;
   for (let tries = 0; tries < mostTries; tries++) {
-    const all = await read(dc, names.destination), old = all.find(one => isOf(one, names)) ?? null, index = all[0]?.ModifyIndex ?? 0;
-    if (!isSame(old, seen)) return null;
+    const all = await read(dc, names.destination), old = find(all), index = all[0]?.ModifyIndex ?? 0;
+    // A browser resends a request whose connection was reset, so a write can be rejected because of its own first attempt.
+    if (!isSame(old, seen)) return undo && isSame(old, wanted) ? undo : null;
+    undo = async () => await change(dc, names, wanted, old) !== null;
     // An entry cannot be empty, or deleted with check-and-set. If a rejected index stays unchanged, the entry is a secondary datacenter's replica.
     const isLast = !wanted && all.length === 1, isCopy = index === refused;
-    if ((all[0] ?? wanted).ID && !wanted?.Permissions?.length) await writeById(dc, old, wanted);
-    else if (isLast || isCopy) await send('connect/intentions/exact', { dc, ...names }, wanted && content(wanted));
-    else if (!await writeEntry(dc, names, index, wanted)) { refused = index; continue; }
-    return async () => await change(dc, names, wanted, old) !== null;
+    try {
+      if ((all[0] ?? wanted).ID && !wanted?.Permissions?.length) await writeById(dc, old, wanted);
+      else if (isLast || isCopy) await send('connect/intentions/exact', { dc, ...names }, wanted && content(wanted));
+      else if (!await writeEntry(dc, names, index, wanted)) { refused = index; continue; }
+    } catch (error) {
+      await rethrowUnlessApplied(error, async () => isSame(find(await read(dc, names.destination)), wanted));
+    }
+    return undo;
   }
   throw new Failure('refused', `Too many concurrent changes to the intentions of ${names.destination}.`);
 }

@@ -1,4 +1,4 @@
-// Keyboard shortcuts. Single-letter shortcuts are ignored in text fields, and users of speech input can disable them.
+// Keyboard shortcuts and double clicks. Single-letter shortcuts are ignored in text fields, and users of speech input can disable them.
 import { keep, recall } from './taste.js';
 
 const bindings = new Set();
@@ -21,6 +21,23 @@ export function bind(key, words, run, signal) {
 
 /** Returns the active shortcuts, without duplicates. */
 export const bound = () => [...new Map([...bindings].map(binding => [binding.key, binding.words]))];
+
+/** Presses the main button of the open editor, so that the shortcut passes the same checks as a click. */
+function save(event) {
+  if (event.repeat || document.querySelector('dialog[open]')) return;
+  // A field that accepts its text on losing the focus must accept it now.
+  if (event.target.form) event.target.dispatchEvent(new Event('change'));
+  document.querySelector('main form .main, main [data-save]')?.click();
+}
+
+bind('Ctrl+s', 'Save', save);
+
+// The second click of a double click would repeat the action, or hit the button or dialog backdrop that has taken the first button's place.
+addEventListener('click', event => {
+  if (event.detail < 2 || !(event.target.closest('button') || event.target.matches('dialog'))) return;
+  event.preventDefault();
+  event.stopImmediatePropagation();
+}, { capture: true });
 
 addEventListener('keydown', event => {
   if (event.defaultPrevented || event.altKey || event.isComposing) return;

@@ -43,7 +43,7 @@ export function show(host, { dc, signal, kind, name, id }) {
   }
 
   async function submit(event) {
-    event?.preventDefault();
+    event.preventDefault();
     const now = draft(), before = begun();
     if (!now || busy || isLate() || writing(dc, 'acl').disabled) return;
     busy = true;
@@ -138,7 +138,6 @@ export function show(host, { dc, signal, kind, name, id }) {
       : some.map((each, place) => [place > 0 && ', ', h('a', { href: link(dc, 'acls', at ? 'roles' : 'tokens', each.ID ?? each.AccessorID) }, kinds[at ? 'roles' : 'tokens'].nameOf(each))]))) : h('p', { class: 'soft' }, 'Not in use.'))];
 
   bind('e', 'Edit', () => { if (item && !draft() && !writing(dc, 'acl').disabled) edit(); }, signal);
-  bind('Ctrl+s', 'Save', () => submit(), signal);
   onPulse(draw, signal);
   onRights(draw, signal);
   if (isNew) return edit();

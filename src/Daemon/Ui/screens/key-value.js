@@ -139,7 +139,7 @@ export function keyValue({ dc, signal, draw }) {
         h('a', { class: 'back', href: keyLink(dc, folderOf(key)) }, 'Back'),
         h('h2', {}, nameOf(key) || '(empty)'),
         draft
-          ? [h('button', { onclick: discard }, 'Discard'), h('button', { class: 'main', disabled: !differs || !!theirs || !able, onclick: save }, 'Save')]
+          ? [h('button', { onclick: discard }, 'Discard'), h('button', { class: 'main', 'data-save': true, disabled: !differs || !!theirs || !able, onclick: save }, 'Save')]
           : [h('button', { class: 'plain', 'aria-expanded': String(past.isOpen), onclick: () => { past.show(past.isOpen ? null : key); draw(); } }, 'History'),
             !entry.gone && [h('button', { class: 'plain', onclick: () => download(nameOf(key), [entry.bytes]) }, 'Download'), h('button', { class: 'plain', disabled: !able, title, onclick: erase }, 'Delete')],
             entry.text !== null && h('button', { disabled: !able, title, onclick: edit }, entry.gone ? 'Create' : 'Edit')]),
@@ -158,5 +158,5 @@ export function keyValue({ dc, signal, draw }) {
         entry.Session && holder && `locked by ${holder.Name || `session ${holder.ID}`}${holder.Node ? ` on ${holder.Node}` : ''}`, `modified at index ${count(entry.ModifyIndex)}`]));
   }
 
-  return { show, look, view, edit, save, get key() { return key; } };
+  return { show, look, view, edit, get key() { return key; } };
 }

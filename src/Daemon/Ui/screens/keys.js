@@ -168,7 +168,6 @@ export function show(host, { dc, signal }) {
   }
 
   bind('e', 'Edit the value', () => value.edit(), signal);
-  bind('Ctrl+s', 'Save', () => value.save(), signal);
   bind('x', 'Select keys', () => { marking = true; const item = host.querySelector('row-list')?.current; if (item) mark(item); else draw(); }, signal);
   onChange(() => { if (value.key !== null) value.look(); past.look(); draw(); }, signal);
   onPulse(() => { if (value.key !== null) value.look(); draw(); }, signal);
