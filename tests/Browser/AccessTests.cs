@@ -116,7 +116,7 @@ public sealed class AccessTests(Stage stage, GuardedStage guarded) : IClassFixtu
     }
 
     [BrowserFact]
-    public async Task Deleting_the_token_in_use_marks_the_displayed_data_as_stale()
+    public async Task Deleting_the_token_in_use_removes_the_displayed_data()
     {
         JsonElement token = await guarded.PutAsync("acl/token", """{"Policies":[{"Name":"readers"}]}""");
         string secret = token.GetProperty("SecretID").GetString()!;
@@ -127,7 +127,8 @@ public sealed class AccessTests(Stage stage, GuardedStage guarded) : IClassFixtu
         (await guarded.Agent.Api.Delete($"/v1/acl/token/{token.GetProperty("AccessorID")}?token={GuardedStage.Master}")).Expect(200);
         // Wakes the blocking query.
         await guarded.PutAsync("kv/later", "");
-        await tab.Sees("Your token can no longer read this");
+        await tab.Sees("Your token cannot read this");
+        await tab.SeesNot("motd");
         await tab.Click("Sign in with another token");
         await tab.Sees("Sign in to Consul.Fast");
         await tab.Sees("Token expired or deleted");

@@ -73,6 +73,7 @@ export async function request(at, { query = {}, method = 'GET', body, signal, as
   if (!answer.ok && answer.status !== 409) throw failureOf(answer, text, isWrite);
   return {
     status: answer.status,
+    headers: answer.headers,
     // Only a transaction describes its conflict in JSON.
     data: text && (answer.ok || at === 'txn') ? read(text, isWrite) : null,
     index: Number(answer.headers.get('X-Consul-Index') ?? 0),

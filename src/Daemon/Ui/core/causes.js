@@ -16,8 +16,21 @@ const causes = [
   [/^rpc: can't find (method|service)/, 'The servers do not support this feature. Upgrade them.'],
 ];
 
+/** [a part of a validation error in Go's terms, its replacement]. The UI edits one source of an intentions entry, so its index says nothing. */
+const phrases = [
+  [/^Bad request: (\w+ decod(e|ing) failed: )?(\d+ error\S* (decoding|occurred):\s*)?/, ''],
+  [/Sources\[\d+\]\./g, ''],
+  [/Permissions\[(\d+)\](\.?)/g, (_, index, dot) => `Permission ${Number(index) + 1}${dot && ': '}`],
+  [/(?:\* )?'([^'\n]*)'(?::)? (?:expected (?:type|a map)|source data must be).*/g, '$1 has the wrong JSON type.'],
+  [/json: cannot unmarshal \w+ into Go struct field \w*\.(\S+) of type .*/, '$1 has the wrong JSON type.'],
+  [/(?:\* )?invalid config key "(.*)"/g, '$1 is not a known field.'],
+  [/^service (".*") has protocol (".*"), which is incompatible with L7.*/, 'Permissions need HTTP, but $1 uses $2. Set Protocol = "http" in its service-defaults config entry.'],
+  [/^time: .*duration (".*")$/, '$1 is not a duration. Use a value such as 90m or 24h.'],
+];
+const reword = cause => phrases.reduce((text, [pattern, replacement]) => text.replace(pattern, replacement), cause);
+
 /** Returns {cause, explanation, mayFollowWrite}. `cause` is the error without the prefixes that each hop of an RPC adds. */
 export function explain(error) {
-  const cause = error.trim().replace(rpcPrefixes, ''), [, explanation = cause, mayFollowWrite = false] = causes.find(([pattern]) => pattern.test(cause)) ?? [];
+  const cause = error.trim().replace(rpcPrefixes, ''), [, explanation = reword(cause), mayFollowWrite = false] = causes.find(([pattern]) => pattern.test(cause)) ?? [];
   return { cause, explanation, mayFollowWrite };
 }

@@ -81,10 +81,10 @@ function summarize(instances, proxies) {
   return { ...summary, ...healthOf(summary) };
 }
 
-/** Resolves to the brief summaries of all services by name. They include the checks of proxies, and count the failing instances. */
+/** Resolves to the brief summaries of all local services by name. They include the checks of proxies, and count the failing instances. */
 export async function loadBriefs(dc, signal) {
   const { data } = await call('internal/ui/services', { query: { dc, summary: '', stale: '' }, signal });
-  return new Map(data.map(brief => [brief.Name, brief]));
+  return new Map(data.filter(brief => !brief.PeerName).map(brief => [brief.Name, brief]));
 }
 
 /** Adds the instance counts to summaries in Consul's format, which counts only checks. */

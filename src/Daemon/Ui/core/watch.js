@@ -35,7 +35,7 @@ export const catchUp = () => inSession(Promise.all([...running].map(hurry => new
  * @returns a function that starts the next run immediately
  */
 export function poll(refresh, signal, interval = pollEvery) {
-  let rest = new AbortController();
+  let rest = new AbortController(), hasData = false;
   const wake = () => rest.abort();
 
   async function run() {
@@ -44,7 +44,8 @@ export function poll(refresh, signal, interval = pollEvery) {
       const fault = await refresh().then(() => null, error => error);
       if (signal.aborted) return;
       if (fault && !fault.kind) throw fault;
-      feelRefusal(wake, fault);
+      hasData ||= !fault;
+      feelRefusal(wake, hasData && fault);
       await sleep(interval, rest.signal);
     }
   }

@@ -1,7 +1,7 @@
 // One service instance: health checks with their full output, address, metadata and service mesh settings.
 import { h, render } from '../core/view.js';
-import { call, outcomeOf, path } from '../core/api.js';
-import { changed } from '../core/changes.js';
+import { call, path } from '../core/api.js';
+import { changed, failed } from '../core/changes.js';
 import { currentPeer, withPeer } from '../core/imports.js';
 import { outageTimes } from '../core/outages.js';
 import { onPulse } from '../core/pulse.js';
@@ -66,7 +66,7 @@ export function show(host, { dc, signal, names }) {
     try {
       await call('catalog/deregister', { method: 'PUT', body: JSON.stringify({ Datacenter: dc, Node: node, ServiceID: id }) });
     } catch (problem) {
-      return changed(outcomeOf(problem, `${id} was not removed`));
+      return failed(problem, `${id} was not removed`);
     }
     changed(`Removed ${id} on ${node}`, () => register(before));
     if (!signal.aborted) go(link(dc, 'services', name), { replace: true });

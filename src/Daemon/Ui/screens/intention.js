@@ -1,7 +1,7 @@
 // One intention: its details and its edit form.
 import { h } from '../core/view.js';
-import { call, outcomeOf } from '../core/api.js';
-import { changed } from '../core/changes.js';
+import { call } from '../core/api.js';
+import { changed, failed, otherWriter } from '../core/changes.js';
 import { draftOf, dropDraft, keepDraft } from '../core/drafts.js';
 import { change } from '../core/intention-store.js';
 import { deciding, intentionLink, isOf, isSame } from '../core/intentions.js';
@@ -96,14 +96,14 @@ export function intention({ dc, signal, draw, all }) {
     try {
       const undo = await change(dc, which, seen, one);
       await catchUp();
-      if (!undo) return changed(seen ? 'Another client changed this intention concurrently: nothing was saved' : 'An intention for these services already exists');
+      if (!undo) return changed(seen ? `${otherWriter()} changed this intention concurrently: nothing was saved` : 'An intention for these services already exists');
       dropDraft(place, from);
       changed(done, undo);
       if (signal.aborted || draftName() !== from) return;
       draft = null;
       go(next, { replace: true });
     } catch (problem) {
-      changed(outcomeOf(problem, 'Nothing was changed'));
+      failed(problem, 'Nothing was changed');
     } finally {
       busy = false;
       draw();
@@ -140,7 +140,7 @@ export function intention({ dc, signal, draw, all }) {
     const side = (name, title) => h('input', { name, 'aria-label': title, value: draft[name], required: true, placeholder: `${title}, * for all`, list: 'service-names', autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false', readonly: !creating, oninput: event => set({ [name]: event.target.value.trim() }) });
     return h('form', { key: 'form', class: 'value', inert: busy, onsubmit: save },
       h('header', {}, back(), h('h2', {}, !draft.seen ? 'New intention' : ['Change: ', sentence(draft.seen)])),
-      late && h('section', { class: 'theirs' }, h('p', {}, 'Another client changed this intention while you were editing: ', theirs ? sentence(theirs) : 'it was deleted', '.'), h('button', { type: 'button', onclick: () => set({ seen: theirs }) }, 'Keep my changes')),
+      late && h('section', { class: 'theirs' }, h('p', {}, `${otherWriter()} changed this intention while you were editing: `, theirs ? sentence(theirs) : 'it was deleted', '.'), h('button', { type: 'button', onclick: () => set({ seen: theirs }) }, 'Keep my changes')),
       h('div', { class: 'saying' }, side('source', 'Source'),
         h('select', { 'aria-label': 'Action', value: draft.action, onchange: event => set({ action: event.target.value }) }, h('option', { value: 'allow' }, 'may call'), h('option', { value: 'deny' }, 'may not call'), h('option', { value: 'some' }, 'may send some requests to')),
         side('destination', 'Destination')),

@@ -1,7 +1,7 @@
 // One node: health checks, service instances, round-trip times and lock sessions.
 import { h, render } from '../core/view.js';
-import { call, outcomeOf, path } from '../core/api.js';
-import { changed } from '../core/changes.js';
+import { call, path } from '../core/api.js';
+import { changed, failed } from '../core/changes.js';
 import { loadMembers, productOf } from '../core/cluster.js';
 import { outageTimes } from '../core/outages.js';
 import { onPulse } from '../core/pulse.js';
@@ -68,7 +68,7 @@ export function show(host, { dc, signal, names }) {
       await call(`session/destroy/${path(session.ID)}`, { method: 'PUT', query: { dc } });
       changed(`Destroyed session ${what}`);
     } catch (problem) {
-      changed(outcomeOf(problem, 'The session was not destroyed'));
+      failed(problem, 'The session was not destroyed');
     }
     catchUp();
   }

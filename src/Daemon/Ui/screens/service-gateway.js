@@ -25,7 +25,8 @@ export function gateway({ dc, name, signal, draw }) {
   // The gateway's summaries omit the checks of sidecar proxies.
   const refresh = poll(async () => {
     if (!linked) return;
-    const briefs = await loadBriefs(dc, signal).catch(error => { if (!all) show(error); throw error; });
+    const briefs = await loadBriefs(dc, signal).catch(error => all ? Promise.reject(error) : show(error));
+    if (!briefs) return;
     all = linked.map(({ Name, GatewayConfig }) => ({ InstanceCount: 0, ...briefs.get(Name), Name, GatewayConfig })).map(item => ({ ...item, ...healthOf(item) }));
     show(null);
   }, signal);
