@@ -59,7 +59,7 @@ public sealed class LiveTests(Stage stage)
         await using Tab node = await stage.OpenAsync("dc1/nodes/server-1/lock-sessions");
         await service.Sees("Upstreams");
         await service.Sees("1 of 1 healthy");
-        await node.Until("/Sessions\\s+\\d/.test(document.querySelector('.tabs').innerText)", "the sessions");
+        await node.Until("/Sessions\\s+\\d/.test(document.querySelector('main').innerText)", "the sessions");
         await stage.Register("moving", "moving-2", "node-8", "passing", "");
         (await stage.Agent.Api.Put("/v1/session/create", """{"Name":"latecomer"}""")).Expect(200);
         await service.Sees("2 of 2 healthy");

@@ -29,6 +29,7 @@ export function intention({ dc, signal, draw, all }) {
     const kept = draftOf(place, draftName());
     draft = kept ? JSON.parse(kept.text) : isNew ? begin(wanted, null) : null;
     verdict = '';
+    asking.abort();
     if (!isNew) return;
     ask();
     if (!services) call('catalog/services', { query: { dc }, signal }).then(reply => { services = Object.keys(reply.data); draw(); }, () => { services = []; });

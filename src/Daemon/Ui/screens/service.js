@@ -80,7 +80,7 @@ export function show(host, { dc, signal, names, before }) {
     return shown.length
       ? [columns('instances', '', 'Instance', 'Node', 'Address', 'Checks'),
         h('row-list', { key: 'instances', class: 'instances', 'aria-label': 'Instances', items: shown, keyOf: item => item.key, link: item => withPeer(link(dc, 'services', name, 'instances', item.Node.Node, item.Service.ID), peer), row, chosen: before, stamp: outages.version }),
-        failingChecks([...shown, ...shown.length < all.length ? new Set(shown.flatMap(item => item.sidecars)) : proxies])]
+        failingChecks(shown, shown.length < all.length ? shown.flatMap(item => item.sidecars) : proxies)]
       : empty('No instance matches');
   }
 
@@ -119,10 +119,10 @@ export function show(host, { dc, signal, names, before }) {
   follow();
 }
 
-/** The full output of the failing checks. Instances that fail in the same way share an entry. */
-function failingChecks(instances) {
-  const failing = byTrouble(instances.flatMap(item => item.Checks.filter(isFailing).map(check => ({ ...check, instance: `${item.Service.ID} on ${item.Node.Node}` }))));
-  const groups = [...Map.groupBy(failing, check => JSON.stringify([check.Status, check.Name, check.Notes, check.Output])).values()];
+/** The full output of the failing checks. Instances that fail in the same way share an entry. Proxies come last, because they fail with their service. */
+function failingChecks(instances, proxies) {
+  const failingOf = items => byTrouble(items.flatMap(item => item.Checks.filter(isFailing).map(check => ({ ...check, instance: `${item.Service.ID} on ${item.Node.Node}` }))));
+  const groups = [...Map.groupBy([instances, proxies].flatMap(failingOf), check => JSON.stringify([check.Status, check.Name, check.Notes, check.Output])).values()];
   return groups.length > 0 && h('section', { key: 'failing', class: 'part failing-checks', tabindex: 0, 'aria-label': 'Failing checks' }, h('h2', {}, 'Failing checks'),
     h('ul', { class: 'checks-list' }, groups.slice(0, mostOutputs).map(checks => h('li', {},
       h('h3', {}, sign(checks[0].Status), checks[0].Name || checks[0].CheckID),

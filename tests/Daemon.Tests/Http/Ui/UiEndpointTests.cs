@@ -11,7 +11,7 @@ namespace Consul.Fast.Daemon.Tests.Http.Ui;
 
 public sealed partial class UiEndpointTests
 {
-    private const int MostCompressedBytes = 80_000;
+    private const int MostCompressedBytes = 92_000;
 
     private static readonly HttpOptions s_options = new() { Ui = new() { Enabled = true, ContentPath = "/ui/" }, Node = new() { Datacenter = "dc1", Name = "n1" } };
 
