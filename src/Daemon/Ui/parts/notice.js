@@ -2,6 +2,7 @@
 import { h } from '../core/view.js';
 import { settings } from '../core/api.js';
 import { explain } from '../core/causes.js';
+import { identity } from '../core/identity.js';
 import { link } from '../core/place.js';
 import { may } from '../core/rights.js';
 import { token } from '../core/session.js';
@@ -23,11 +24,11 @@ const words = {
 export function notice(kind, detail, { needs, title, help, action } = {}) {
   if (detail === explain('No path to datacenter').explanation) return notice(kind, '', { title: 'Unknown datacenter', help: 'Its name is mistyped, or none of its servers can be reached.', action: h('a', { href: link(settings.datacenter, 'overview') }, `Go to ${settings.datacenter}`) });
   const [usual, usualHelp] = words[kind] ?? words.refused;
-  const denied = kind === 'denied';
+  const denied = kind === 'denied', isRevoked = denied && identity.state === 'invalid';
   return h('section', { class: `notice ${kind}`, role: kind === 'loading' ? 'status' : null },
     h('h2', {}, title ?? usual),
-    denied ? h('p', {}, needs && `Requires ${needs}. `, h('a', { href: signInLink }, token() ? 'Sign in with another token' : 'Sign in')) : (help ?? usualHelp) && h('p', {}, help ?? usualHelp),
-    detail && h('pre', {}, detail),
+    denied ? h('p', {}, isRevoked ? 'It has expired or was deleted. ' : needs && `Requires ${needs}. `, h('a', { href: signInLink }, token() ? 'Sign in with another token' : 'Sign in')) : (help ?? usualHelp) && h('p', {}, help ?? usualHelp),
+    detail && !isRevoked && h('pre', {}, detail),
     action);
 }
 
