@@ -94,6 +94,24 @@ public sealed class EditTests(Stage stage)
     }
 
     [BrowserFact]
+    public async Task New_key_needs_a_name_that_the_commands_can_read()
+    {
+        await using Tab tab = await stage.OpenAsync("dc1/kv/create");
+        foreach (string name in (string[])["x//y", "/x", "x/../y", "x\u200by"])
+        {
+            await tab.Type("key", name);
+            await tab.Click("Enter value");
+            string message = await tab.EvaluateAsync<string>("document.querySelector('[name=key]').validationMessage");
+            Assert.StartsWith("The commands cannot read", message, StringComparison.Ordinal);
+        }
+
+        tab.Expected = "409";
+        await tab.Move("dc1/kv/x//y/edit");
+        await tab.Sees("No such key");
+        Assert.Equal(["Create"], await tab.Texts(".value button:disabled"));
+    }
+
+    [BrowserFact]
     public async Task Keys_that_are_not_url_safe_can_be_read_and_written()
     {
         string[] names = ["odd/a//b", "odd/./c", "odd/../d", "odd/%2E", "odd/100 %", "odd/a?b#c", "odd/héé/日本 😀", "odd/edit", "odd/<b>"];

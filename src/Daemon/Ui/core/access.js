@@ -1,5 +1,7 @@
 // ACL objects. Secrets are stripped from responses on arrival, and fetched again only when they are needed.
 import { call, path } from './api.js';
+import { rethrowUnlessApplied } from './changes.js';
+import { authorize } from './rights.js';
 
 /** Keyed by URL segment. `of` is the query parameter that lists the objects linked to this kind: acl/tokens?policy=… */
 export const kinds = {
@@ -16,23 +18,29 @@ export const bare = data => JSON.parse(JSON.stringify(data, (name, value) => sec
 
 export const secretOf = async (dc, accessor) => (await call(`acl/token/${path(accessor)}`, { query: { dc } })).data.SecretID;
 
-/** Reading an object that does not exist is denied with the same error as an unknown token. */
-export const isGone = fault => fault.kind === 'missing' || fault.message === 'ACL not found';
+/** Reading an object that does not exist can be denied with the same error as a request with an unknown token. */
+export const mayBeGone = fault => fault.kind === 'missing' || fault.text === 'ACL not found';
 
 /** Resolves to null if the object does not exist. */
-async function readOne(dc, kind, id) {
+export async function readOne(dc, kind, id) {
   try {
     return bare((await call(`${kind.at}/${path(id)}`, { query: { dc } })).data);
   } catch (fault) {
-    if (isGone(fault)) return null;
-    throw fault;
+    if (!mayBeGone(fault)) throw fault;
+    // This request fails if the session's token is the unknown object.
+    if (fault.kind !== 'missing') await authorize(dc, [{ Resource: 'acl', Access: 'read' }]);
+    return null;
   }
 }
 
-const store = async (dc, kind, id, item) => bare((await call(id ? `${kind.at}/${path(id)}` : kind.at, { method: 'PUT', query: { dc }, body: JSON.stringify(item) })).data);
+/** Resolves to the object. Its `warnings` name the parts of a policy's rules that the agent ignores. */
+async function store(dc, kind, id, item) {
+  const { data, headers } = await call(id ? `${kind.at}/${path(id)}` : kind.at, { method: 'PUT', query: { dc }, body: JSON.stringify(item) });
+  return { ...bare(data), warnings: headers.get('X-Consul-ACL-Rules-Warning') };
+}
 
 /** ACL writes have no check-and-set, so the object is read first. Compares hashes, because a secondary datacenter has its own indexes. */
-const isAsSeen = async (dc, kind, seen) => (await readOne(dc, kind, seen[kind.id]))?.Hash === seen.Hash;
+export const isAsSeen = async (dc, kind, seen) => (await readOne(dc, kind, seen[kind.id]))?.Hash === seen.Hash;
 
 /**
  * Creates or updates an ACL object.
@@ -47,14 +55,17 @@ export async function save(dc, kind, item, before) {
 /** Resolves to false if the object was modified since it was read. */
 export async function erase(dc, kind, seen) {
   if (!await isAsSeen(dc, kind, seen)) return false;
-  await call(`${kind.at}/${path(seen[kind.id])}`, { method: 'DELETE', query: { dc } });
+  await call(`${kind.at}/${path(seen[kind.id])}`, { method: 'DELETE', query: { dc } })
+    .catch(error => rethrowUnlessApplied(error, async () => !await readOne(dc, kind, seen[kind.id])));
   return true;
 }
 
-/** Returns the objects that link to this one: [tokens, roles] */
+/** Resolves to the {tokens, roles} of a datacenter that get permissions from a policy or role, including the tokens of such roles. */
 export async function users(dc, kind, id, signal) {
-  const ask = at => call(at, { query: { dc, [kind.of]: id }, signal }).then(reply => bare(reply.data));
-  return Promise.all([ask('acl/tokens'), kind.of === 'policy' ? ask('acl/roles') : []]);
+  const ask = (at, filter) => call(at, { query: { dc, ...filter }, signal }).then(reply => bare(reply.data));
+  const roles = kind.of === 'policy' ? await ask('acl/roles', { policy: id }) : [];
+  const tokens = await Promise.all([{ [kind.of]: id }, ...roles.map(role => ({ role: role.ID }))].map(filter => ask('acl/tokens', filter)));
+  return { tokens: [...new Map(tokens.flat().map(token => [token.AccessorID, token])).values()], roles };
 }
 
 /** Returns the variable of a templated policy, whose spelling depends on the agent's API version. */

@@ -1,30 +1,54 @@
-// Finds the resource names that a token's rules mention. The agent decides the access to each name, so the UI never evaluates rules.
+// Finds the resource names that a token's rules mention, and the line of a mistake. Only the agent evaluates and validates rules.
 import { templateVariable } from './access.js';
 import { call, path } from './api.js';
 
 const tokens = /#.*|\/\/.*|\/\*[^]*?\*\/|("(?:[^"\\]|\\.)*"|[\w.-]+)|([{}[\]=:])/g;
 const unquote = text => { try { return text.startsWith('"') ? JSON.parse(text) : text; } catch { return text.slice(1, -1); } };
 
-/** Returns [{resource, name, isPrefix}] for rules in HCL or JSON. */
-function scopesIn(rules, isLegacy) {
-  const scopes = [], blocks = [];
+/** Returns [{labels, value, offset}] for the blocks and assignments of rules in HCL or JSON. `labels` begin with those of the outer blocks. */
+function itemsIn(rules) {
+  const items = [], blocks = [];
   let labels = [], isValue = false;
-  for (const [, word, mark] of rules.matchAll(tokens)) {
+  for (const { 1: word, 2: mark, index: offset } of rules.matchAll(tokens)) {
     if (word) {
+      if (isValue) items.push({ labels: [...blocks.flat(), ...labels], value: unquote(word), offset });
       labels = isValue ? [] : [...labels, unquote(word)];
       isValue = false;
     } else if (mark === '=' || mark === ':') {
       isValue = true;
     } else if (mark) {
-      if (mark === '{' || mark === '[') blocks.push(labels);
-      else blocks.pop();
-      const [kind, name] = blocks.flat();
-      if (name !== undefined) scopes.push({ resource: kind.replace(/_prefix$/, ''), name, isPrefix: isLegacy || kind.endsWith('_prefix') });
+      if (mark === '{' || mark === '[') {
+        blocks.push(labels);
+        items.push({ labels: blocks.flat(), offset });
+      } else {
+        blocks.pop();
+      }
       labels = [];
       isValue = false;
     }
   }
-  return scopes;
+  return items;
+}
+
+/** Returns [{resource, name, isPrefix}]. */
+const scopesIn = (rules, isLegacy) => itemsIn(rules).filter(({ labels, value }) => value === undefined && labels.length > 1)
+  .map(({ labels: [kind, name] }) => ({ resource: kind.replace(/_prefix$/, ''), name, isPrefix: isLegacy || kind.endsWith('_prefix') }));
+
+/** Rewrites the agent's positions, and its errors that name Go's types. */
+export const withLines = text => text.replace(/(^|, )(?:Failed to parse ACL rules: )?At (\d+):\d+: /g, (_, comma, line) => `${comma && '. '}Line ${line}: `)
+  .replace(/root\.\S+ unknown type for string \*ast\.\w+/, 'expected a level in quotes, such as "read"')
+  .replace('unknown slice type: *ast.LiteralType', 'expected a name and a block, such as key "name" { policy = "read" }');
+
+/** Explains the agent's rejection of rules. The error for an invalid level has no position, but quotes the rule. */
+export function explainRules(error, rules) {
+  const [, kind, isIntentions, rule] = /^Invalid (\w+)( intentions)? policy: (.*)/.exec(error) ?? [];
+  if (!kind) return withLines(error);
+  const quoted = rule.match(/"(?:[^"\\]|\\.)*"/g).map(unquote), isBlock = rule.startsWith('&'), level = quoted[isBlock ? isIntentions ? 2 : 1 : 0];
+  const field = !isBlock ? kind : isIntentions ? 'intentions' : 'policy';
+  const items = itemsIn(rules).filter(({ labels }) => labels[0]?.toLowerCase() === kind && (!isBlock || labels[1] === quoted[0]));
+  const item = items.find(({ labels, value }) => value === level && labels.at(-1).toLowerCase() === field) ?? items[0];
+  const problem = level ? `${field} = ${JSON.stringify(level)} is invalid` : `${kind} ${JSON.stringify(quoted[0])} has no policy`;
+  return `${item ? `Line ${rules.slice(0, item.offset).split('\n').length}: ` : ''}${problem}. Use "read", "write"${/^key(_prefix)?$/.test(kind) ? ', "list"' : ''} or "deny".`;
 }
 
 /** Resolves to {scopes, isComplete}. Reading the token's policies and roles requires acl:read; without it, the scopes are incomplete. */

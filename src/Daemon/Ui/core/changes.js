@@ -37,6 +37,9 @@ const hasUnknown = () => changes.some(change => change.isUnknown);
 /** Begins a sentence about a concurrent change. After a write with an unknown outcome, that change may be this tab's own. */
 export const otherWriter = () => hasUnknown() ? 'Another client or an unconfirmed write of yours' : 'Another client';
 
+/** Thrown by an undo that reverted only some objects. Its message says which. */
+export class PartialUndo extends Error {}
+
 export async function takeBack(change) {
   if (change.state !== 'done') return;
   change.state = 'going';
@@ -48,8 +51,8 @@ export async function takeBack(change) {
     if (change.state === 'unclear') change.fault = `${otherWriter()} has changed it since, so this undo did nothing`;
   } catch (fault) {
     change.state = 'done';
-    change.fault = fault.isPartial ? fault.message : outcomeOf(fault, 'Not undone');
-    change.isUnknown ||= fault.isUnknown;
+    change.fault = fault instanceof PartialUndo ? fault.message : outcomeOf(fault, 'Not undone');
+    change.isUnknown ||= (fault.cause ?? fault).isUnknown;
   }
   await catchUp();
   change.time = Date.now();

@@ -19,6 +19,7 @@ export function compare(a, b) {
 export class Folder {
   items = null;
   /** The cursor for the next page; null at the end. */ next = null;
+  /** Whether the watched first page holds the whole folder, so that all items are current. */ isSinglePage = false;
   #round = 0;
   #asking = false;
 
@@ -55,7 +56,7 @@ export class Folder {
     const known = new AbortController(), signal = AbortSignal.any([this.signal, known.signal]);
     watch('internal/ui/keys', {
       query: this.#query, signal,
-      onData: data => { this.#round++; this.#take(data, '', this.#round); this.onData(); },
+      onData: data => { this.isSinglePage = data.Next === null; this.#round++; this.#take(data, '', this.#round); this.onData(); },
       onFault: fault => {
         if (fault.kind !== 'missing') return this.onFault(fault);
         known.abort();
@@ -66,7 +67,7 @@ export class Folder {
 
   /** Falls back to the standard KV endpoint, which all servers support. */
   #followWhole() {
-    const take = keys => { this.items = []; this.next = null; this.#take({ Keys: keys, Next: null }, '', this.#round); this.onData(); };
+    const take = keys => { this.isSinglePage = true; this.items = []; this.next = null; this.#take({ Keys: keys, Next: null }, '', this.#round); this.onData(); };
     watch(keyPath(this.prefix), {
       query: { dc: this.dc, keys: '', separator }, signal: this.signal, onData: take,
       onFault: fault => fault.kind === 'missing' ? take([]) : this.onFault(fault),
@@ -94,17 +95,22 @@ function firstBehind(items, key) {
 }
 
 /**
- * Searches the names, and optionally the values, of all keys under a folder. Calls onData(keys, done) as results arrive.
+ * Searches the keys under a folder. Calls onData({keys, done, hasMore}) as results arrive, with at most `most` keys.
+ * @param scope empty for the names in the folder itself, "below" for those in subfolders too, "values" for all names and values
  */
-export async function search({ dc, prefix, word, values, signal, onData, most = part }) {
-  const found = [];
-  let after;
-  do {
-    const { data, spent } = await call('internal/ui/keys', { query: { dc, stale: '', prefix, contains: word, in: values ? 'values' : undefined, after, limit: most - found.length }, signal });
-    for (const key of data.Keys) found.push({ key, name: key.slice(prefix.length), folder: false });
+export async function search({ dc, prefix, word, scope, signal, onData, most = part }) {
+  const found = [], query = { dc, stale: '', prefix, contains: word, separator: scope ? undefined : separator, in: scope === 'values' ? 'values' : undefined, limit: most + 1 };
+  for (let after; !signal.aborted;) {
+    const { data, spent } = await call('internal/ui/keys', { query: { ...query, after }, signal });
+    // The server also returns a subfolder if only a key in it matches.
+    found.push(...data.Keys.map(key => ({ key, name: key.slice(prefix.length), folder: !scope && key.endsWith(separator) })).filter(item => scope || hasWord(item, word)));
     after = data.Next;
-    onData([...found], after === null || found.length >= most);
+    const hasMore = found.length > most, done = hasMore || after === null;
+    onData({ keys: found.slice(0, most), done, hasMore });
+    if (done) return;
     // Throttle the search so that the server can handle other clients.
     await sleep(40 + spent, signal);
-  } while (after !== null && found.length < most && !signal.aborted);
+  }
 }
+
+export const hasWord = (item, word) => item.name.toLowerCase().includes(word.toLowerCase());

@@ -7,7 +7,7 @@ export const facts = all => h('p', { class: 'facts' }, all.filter(Boolean).join(
 
 export function json(text) {
   if (!/^\s*[{[]/.test(text ?? '') || text.length > largestJson) return false;
-  try { JSON.parse(text); return 'valid JSON'; } catch (fault) { return `not valid JSON: ${fault.message}`; }
+  try { JSON.parse(text); return 'valid JSON'; } catch (fault) { return `not valid JSON${/\bline \d+/.exec(fault.message)?.[0].replace(/^/, ' in ') ?? ''}`; }
 }
 
 export function hex(all) {

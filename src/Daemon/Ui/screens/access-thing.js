@@ -1,20 +1,23 @@
 // One token, policy or role: its details, users and permissions. Read-only until the user edits it; never overwrites a concurrent change.
 import { h, render } from '../core/view.js';
-import { bare, erase, isGone, kinds, save, secretOf, users } from '../core/access.js';
+import { bare, erase, isAsSeen, kinds, mayBeGone, readOne, save, secretOf, users } from '../core/access.js';
+import { explainRules, withLines } from '../core/acl-rules.js';
 import { call, path } from '../core/api.js';
-import { changed } from '../core/changes.js';
+import { changed, failed, otherWriter } from '../core/changes.js';
 import { draftOf, dropDraft, keepDraft } from '../core/drafts.js';
 import { bind } from '../core/keys.js';
 import { go, link } from '../core/place.js';
 import { onPulse } from '../core/pulse.js';
 import { authorize, onRights, writing } from '../core/rights.js';
 import { turns } from '../core/turns.js';
-import { catchUp, watch } from '../core/watch.js';
+import { catchUp, shown, sleep, watch } from '../core/watch.js';
 import { list, many } from '../core/words.js';
 import { confirm, openDialog } from '../parts/dialog.js';
 import { notice } from '../parts/notice.js';
 import { rightsTable } from '../parts/rights-table.js';
 import { forms, loadNames } from './access-forms.js';
+
+const usersInterval = 10_000;
 
 export function show(host, { dc, signal, kind, name, id }) {
   const isNew = id === 'create', form = forms[name], place = `${dc} ${name}`, all = link(dc, 'acls', name);
@@ -52,12 +55,15 @@ export function show(host, { dc, signal, kind, name, id }) {
     try {
       const saved = await save(dc, kind, form.body(now, before), before);
       await catchUp();
-      if (!saved) return changed(`${kind.nameOf(before)} was ${item ? 'changed' : 'deleted'} concurrently: nothing was saved`);
+      if (!saved) return changed(`Nothing was saved. ${await describeConflict(before)}`);
       dropDraft(place, id);
-      changed(`${before ? 'Saved' : 'Created'} ${kind.one} ${kind.nameOf(saved)}`, async () => before ? !!await save(dc, kind, form.body(before, before), saved) : erase(dc, kind, saved));
+      changed(`${before ? 'Saved' : 'Created'} ${kind.one} ${kind.nameOf(saved)}${saved.warnings ? `. ${withLines(saved.warnings)}` : ''}`,
+        async () => before ? !!await save(dc, kind, form.body(before, before), saved) : confirmAndErase(saved, true));
       if (isNew) moveOn(link(dc, 'acls', name, saved[kind.id]), { replace: true });
     } catch (problem) {
-      trouble = problem.message;
+      trouble = name === 'policies' ? explainRules(problem.message, now.Rules ?? '') : problem.message;
+      if (problem.isUnknown) failed(problem);
+      if (problem.isUnknown && isNew) trouble += ` Look for the ${kind.one} in the list before you create it again.`;
     } finally {
       busy = false;
       draw();
@@ -67,18 +73,42 @@ export function show(host, { dc, signal, kind, name, id }) {
   /** Navigates, unless the user has already left this screen. */
   const moveOn = (to, how) => signal.aborted || go(to, how);
 
-  async function remove() {
-    const seen = item, title = kind.nameOf(seen), held = having?.flat().length;
-    const words = name === 'tokens' ? 'Clients that use this token will lose access.' : held ? `${many(held, 'token or role', 'tokens and roles')} ${held === 1 ? 'uses' : 'use'} it and will lose its permissions.` : having ? 'It is not in use.' : 'Tokens and roles that use it will lose its permissions.';
-    if (!await confirm({ title: `Delete ${kind.one} ${title} in ${dc}?`, words: `${words} This cannot be undone.`, action: 'Delete' })) return;
-    try {
-      if (!await erase(dc, kind, seen)) return changed(`${title} was changed concurrently: nothing was deleted`);
-      changed(`Deleted ${kind.one} ${title}`);
-      moveOn(all, { replace: true });
-    } catch (problem) {
-      changed(`${title} was not deleted: ${problem.message}`);
-    }
+  const describeConflict = async seen => `${otherWriter()} ${await readOne(dc, kind, seen[kind.id]) ? 'changed' : 'deleted'} ${kind.nameOf(seen)}.`;
+
+  /** Names who loses access if the object is deleted now. Returns an empty string if it is unused. */
+  async function describeLosses(seen) {
+    if (!kind.of) return 'Clients that use this token will lose access.';
+    const groups = Object.entries(await users(dc, kind, seen.ID)).filter(([, some]) => some.length);
+    return groups.length ? `These will lose its permissions: ${groups.map(([each, some]) => `${many(some.length, kinds[each].one)} (${list(some.map(kinds[each].nameOf), 8)})`).join(' and ')}.` : '';
   }
+
+  /** Resolves to false if the object was modified, or to undefined if the user cancels. Asks again if its users change meanwhile. */
+  async function confirmAndErase(seen, isUndo) {
+    if (!await isAsSeen(dc, kind, seen)) return false;
+    for (let confirmed = isUndo ? '' : null, losses; (losses = await describeLosses(seen)) !== confirmed; confirmed = losses) {
+      const words = `${losses || `It is not in use in ${dc}.`} This cannot be undone.`;
+      if (!await confirm({ title: `Delete ${kind.one} ${kind.nameOf(seen)} in ${dc}?`, words, action: 'Delete' })) return undefined;
+    }
+    return erase(dc, kind, seen);
+  }
+
+  /** Runs an action on the displayed object. Its buttons stay disabled meanwhile. */
+  async function act(verb, action) {
+    const seen = item;
+    busy = true;
+    draw();
+    await action(seen).catch(problem => failed(problem, `${kind.nameOf(seen)} was not ${verb}`));
+    busy = false;
+    draw();
+  }
+
+  const remove = () => act('deleted', async seen => {
+    const isErased = await confirmAndErase(seen, false);
+    if (isErased === false) changed(`Nothing was deleted. ${await describeConflict(seen)}`);
+    if (!isErased) return;
+    changed(`Deleted ${kind.one} ${kind.nameOf(seen)}`);
+    moveOn(all, { replace: true });
+  });
 
   /** If the clipboard API is unavailable, shows the secret for manual copying. */
   async function copy() {
@@ -95,15 +125,11 @@ export function show(host, { dc, signal, kind, name, id }) {
     }
   }
 
-  async function duplicate() {
-    try {
-      const twin = bare((await call(`acl/token/${path(id)}/clone`, { method: 'PUT', query: { dc }, body: '{}' })).data);
-      changed(`Duplicated ${kind.nameOf(twin)}`, () => erase(dc, kind, twin));
-      moveOn(link(dc, 'acls', name, twin.AccessorID));
-    } catch (problem) {
-      changed(`The token was not duplicated: ${problem.message}`);
-    }
-  }
+  const duplicate = () => act('duplicated', async () => {
+    const twin = bare((await call(`acl/token/${path(id)}/clone`, { method: 'PUT', query: { dc }, body: '{}' })).data);
+    changed(`Duplicated ${kind.nameOf(twin)}`, () => confirmAndErase(twin, true));
+    moveOn(link(dc, 'acls', name, twin.AccessorID));
+  });
 
   function rebase() {
     keep(draft(), item);
@@ -120,7 +146,7 @@ export function show(host, { dc, signal, kind, name, id }) {
   }
 
   const editor = (now, able) => h('form', { key: 'edit', class: 'fields', onsubmit: submit },
-    isLate() && h('section', { class: 'theirs', role: 'alert' }, h('p', {}, `Another client changed this ${kind.one} while you were editing. Saving would overwrite that change.`), h('button', { type: 'button', onclick: rebase }, 'Keep my changes')),
+    isLate() && h('section', { class: 'theirs', role: 'alert' }, h('p', {}, `${otherWriter()} changed this ${kind.one} while you were editing. Saving would overwrite that change.`), h('button', { type: 'button', onclick: rebase }, 'Keep my changes')),
     isLate() && form.view(dc, item),
     h('div', { key: 'fields', class: 'fields', inert: busy }, form.edit(dc, now, names, set, isNew, begun())),
     trouble && h('p', { class: 'fault', role: 'alert' }, trouble),
@@ -128,14 +154,24 @@ export function show(host, { dc, signal, kind, name, id }) {
 
   const reader = able => [
     h('div', { key: 'tools', class: 'actions' },
-      h('button', { ...able, disabled: able.disabled || !!item.Rules && name === 'tokens', onclick: edit }, 'Edit'),
-      name === 'tokens' && [h('button', { ...able, onclick: copy }, 'Copy secret'), h('button', { ...able, onclick: duplicate }, 'Duplicate')],
-      h('button', { class: 'plain', ...able, onclick: remove }, 'Delete')),
+      h('button', { ...able, disabled: able.disabled || busy || !!item.Rules && name === 'tokens', onclick: edit }, 'Edit'),
+      name === 'tokens' && [h('button', { ...able, onclick: copy }, 'Copy secret'), h('button', { ...able, disabled: able.disabled || busy, onclick: duplicate }, 'Duplicate')],
+      h('button', { class: 'plain', ...able, disabled: able.disabled || busy, onclick: remove }, 'Delete')),
     h('section', { key: 'view' }, form.view(dc, item)),
     name === 'tokens' && item.Rules && h('section', { key: 'rules' }, h('h2', {}, 'Legacy rules'), h('code-text', { text: item.Rules })),
     rights && h('section', { key: 'rights' }, h('h2', {}, 'Permissions'), isSecretHidden ? h('p', { class: 'soft' }, 'Showing the permissions of another token requires acl:write.') : rights.view()),
-    having && h('section', { key: 'having' }, h('h2', {}, 'Used by'), having.flat().length ? having.map((some, at) => some.length > 0 && h('p', {}, `${at ? 'Roles' : 'Tokens'}: `, some.length > 12 ? list(some.map(kinds[at ? 'roles' : 'tokens'].nameOf), 12)
-      : some.map((each, place) => [place > 0 && ', ', h('a', { href: link(dc, 'acls', at ? 'roles' : 'tokens', each.ID ?? each.AccessorID) }, kinds[at ? 'roles' : 'tokens'].nameOf(each))]))) : h('p', { class: 'soft' }, 'Not in use.'))];
+    having && h('section', { key: 'having' }, h('h2', {}, 'Used by'), having.tokens.length + having.roles.length ? Object.entries(having).map(userLinks) : h('p', { class: 'soft' }, 'Not in use.'))];
+
+  const userLinks = ([each, some]) => some.length > 0 && h('p', {}, `${kinds[each].title}: `, some.length > 12 ? list(some.map(kinds[each].nameOf), 12)
+    : some.map((user, at) => [at > 0 && ', ', h('a', { href: link(dc, 'acls', each, user[kinds[each].id]) }, kinds[each].nameOf(user))]));
+
+  /** The users are polled, because a tab holds only one blocking query. While they cannot be read, none are shown. */
+  async function followUsers() {
+    for (; await shown(signal), !signal.aborted; await sleep(usersInterval, signal)) {
+      having = await users(dc, kind, id, signal).catch(() => null);
+      draw();
+    }
+  }
 
   bind('e', 'Edit', () => { if (item && !draft() && !writing(dc, 'acl').disabled) edit(); }, signal);
   onPulse(draw, signal);
@@ -143,22 +179,24 @@ export function show(host, { dc, signal, kind, name, id }) {
   if (isNew) return edit();
   draw();
   if (draft()) edit();
+  if (kind.of) followUsers();
   const turn = turns();
   watch(`${kind.at}/${path(id)}`, {
-    query: { dc }, signal, isGone,
-    async onData(data) {
+    query: { dc }, signal, isGone: mayBeGone,
+    onData(data) {
+      turn()();
       item = bare(data);
       fault = null;
       isSecretHidden = data.SecretID === '<hidden>';
       draw();
       if (rights && !isSecretHidden) rights.load(item);
-      if (!kind.of) return;
-      const counts = turn(), found = await users(dc, kind, id, signal).catch(() => null);
-      if (counts()) { having = found; draw(); }
     },
-    onFault(now) {
-      if (isGone(now)) item = null;
-      if (!item) { fault = isGone(now) ? { kind: 'missing', message: id } : now; draw(); }
+    async onFault(now) {
+      const counts = turn(), missing = { kind: 'missing', message: id };
+      const problem = mayBeGone(now) ? await readOne(dc, kind, id).then(found => found ? null : missing, error => error) : now;
+      if (!counts() || !problem) return;
+      if (mayBeGone(now)) item = null;
+      if (!item) { fault = problem; draw(); }
     },
   });
 }

@@ -18,8 +18,9 @@ export const historyLink = (dc, folder) => `${keyLink(dc, folder)}?history`;
 function scopeOf(versions) {
   let name = versions[0].Key;
   if (versions.length === 1) return { name, recurse: false };
-  do name = name.slice(0, name.slice(0, -1).lastIndexOf('/') + 1);
-  while (!versions.every(version => version.Key.startsWith(name)));
+  // A key that ends with a slash is itself a candidate: it marks its folder.
+  const isCommon = () => name.endsWith('/') && versions.every(version => version.Key.startsWith(name));
+  while (name && !isCommon()) name = name.slice(0, name.slice(0, -1).lastIndexOf('/') + 1);
   return { name, recurse: true };
 }
 

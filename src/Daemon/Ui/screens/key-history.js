@@ -44,6 +44,7 @@ export function keyHistory({ dc, signal, draw, reload }) {
 
   async function restoreVersion(version) {
     selected = null;
+    draw();
     await restore(dc, { name: key }, version.Index, index);
     await reload();
   }

@@ -1,11 +1,12 @@
 // One key. Read-only until the user edits it; never overwrites a concurrent change.
 import { h } from '../core/view.js';
 import { call, path } from '../core/api.js';
-import { changed } from '../core/changes.js';
+import { otherWriter } from '../core/changes.js';
 import { draftOf, dropDraft, keepDraft } from '../core/drafts.js';
+import { apply, isCurrent, report } from '../core/key-writes.js';
 import { go, keyLink } from '../core/place.js';
 import { writing } from '../core/rights.js';
-import { open, read, remove, valueOf, write } from '../core/store.js';
+import { addressable, open, read, valueOf } from '../core/store.js';
 import { turns } from '../core/turns.js';
 import { catchUp } from '../core/watch.js';
 import { bytes, count } from '../core/words.js';
@@ -17,6 +18,9 @@ import '../parts/code-text.js';
 
 const nameOf = key => key.slice(key.lastIndexOf('/', key.length - 2) + 1);
 const folderOf = key => key.slice(0, key.lastIndexOf('/', key.length - 2) + 1);
+
+/** The commands and most clients address a key by its URL. */
+export const nameRule = 'The commands cannot read a key whose name starts with "/", or contains "//", a segment "." or "..", or an invisible character.';
 
 /** @param draw re-renders the screen */
 export function keyValue({ dc, signal, draw }) {
@@ -42,8 +46,11 @@ export function keyValue({ dc, signal, draw }) {
     }
     if (asked !== key || signal.aborted || busy === key || !counts()) return;
     fault = null;
-    const draft = draftOf(dc, key), base = draft?.entry ?? found;
-    entry = (base.ModifyIndex ?? 0) === (found.ModifyIndex ?? 0) ? found : base;
+    const draft = draftOf(dc, key);
+    // A save with an unknown outcome has turned out to be applied.
+    if (draft?.isSent && !found.gone && found.text === draft.text) dropDraft(dc, key);
+    const base = draftOf(dc, key)?.entry ?? found;
+    entry = isCurrent(base, found) ? found : base;
     theirs = entry === found ? null : found;
     draw();
     whoHolds();
@@ -61,57 +68,46 @@ export function keyValue({ dc, signal, draw }) {
     }
   }
 
+  const access = () => entry.gone && !draftOf(dc, key) && !addressable(key) ? { disabled: true, title: nameRule } : writing(dc, 'key', key);
+
   function edit() {
-    if (!entry || entry.text === null || draftOf(dc, key) || writing(dc, 'key', key).disabled) return;
+    if (!entry || entry.text === null || draftOf(dc, key) || access().disabled) return;
     keepDraft(dc, key, { text: entry.text, entry });
     draw();
     document.querySelector('.value textarea')?.focus();
   }
 
-  /** Runs a write and shows the outcome. The draft is retained if the write fails. */
-  async function attempt(change) {
+  /** Writes the key, or deletes it for null. Resolves to the outcome. */
+  async function write(to) {
     busy = key;
     draw();
-    try {
-      const result = await change();
-      catchUp();
-      return result;
-    } catch (problem) {
-      changed(`${nameOf(busy)} was not changed: ${problem.message}`);
-      return undefined;
-    } finally {
-      busy = null;
-      // Ignore reads that started before the write, because they are stale.
-      turn()();
-    }
+    const outcome = await apply(dc, [{ Key: key, from: entry.gone ? null : entry, to }]);
+    busy = null;
+    // Ignore reads that started before the write, because they are stale.
+    turn()();
+    catchUp();
+    return outcome;
   }
 
   async function save() {
     const draft = draftOf(dc, key), before = entry, saved = key;
-    if (!draft || busy || theirs || writing(dc, 'key', key).disabled || (draft.text === before.text && !before.gone)) return;
-    const value = valueOf(draft.text, before.ends), flags = before.Flags ?? 0;
-    const now = await attempt(() => write(dc, saved, value, flags, before.ModifyIndex ?? 0, before.TTL));
-    if (now) {
+    const outcome = await write({ Value: valueOf(draft.text, before.ends), Flags: before.Flags ?? 0, TTL: before.TTL }), latest = draftOf(dc, saved);
+    if (outcome.done.length) {
       // Text typed while the write was in flight becomes the next draft.
-      const typed = draftOf(dc, saved)?.text, written = open({ ...now, Value: value });
-      if (typed === undefined || typed === draft.text) dropDraft(dc, saved);
-      else keepDraft(dc, saved, { text: typed, entry: written });
+      const written = open(outcome.done[0].from);
+      if (!latest || latest.text === draft.text) dropDraft(dc, saved);
+      else keepDraft(dc, saved, { text: latest.text, entry: written });
       if (key === saved) entry = written;
-      changed(`${before.gone ? 'Created' : 'Saved'} ${nameOf(saved)}`, async () => before.gone ? remove(dc, saved, now.ModifyIndex) : !!await write(dc, saved, before.Value ?? '', flags, now.ModifyIndex, before.TTL));
+    } else if (latest && outcome.unsure.length) {
+      keepDraft(dc, saved, { ...latest, isSent: true });
     }
-    draw();
-    if (key === saved) await look();
+    report(dc, outcome, before.gone ? 'Created' : 'Saved', nameOf(saved));
   }
 
   async function erase() {
-    const before = entry;
-    const gone = await attempt(() => remove(dc, before.Key, before.ModifyIndex));
-    if (!gone) {
-      if (gone === false) changed(`${nameOf(before.Key)} was changed concurrently: nothing was deleted`);
-      return key === before.Key && look();
-    }
-    changed(`Deleted ${nameOf(before.Key)}`, async () => !!await write(dc, before.Key, before.Value ?? '', before.Flags, 0, before.TTL));
-    if (key === before.Key && !signal.aborted) go(keyLink(dc, folderOf(before.Key)));
+    const erased = key, outcome = await write(null);
+    report(dc, outcome, 'Deleted', nameOf(erased));
+    if (outcome.done.length && key === erased && !signal.aborted) go(keyLink(dc, folderOf(erased)));
   }
 
   function discard() {
@@ -133,7 +129,7 @@ export function keyValue({ dc, signal, draw }) {
   function view() {
     if (fault) return h('section', { key: 'value', class: 'value' }, notice(fault.kind, fault.message, { needs: `key:read on "${key}"` }));
     if (!entry) return h('section', { key: 'value', class: 'value' }, notice('loading'));
-    const draft = draftOf(dc, key), differs = draft && (draft.text !== (entry.text ?? '') || entry.gone), { disabled, title } = writing(dc, 'key', key), able = !disabled && !busy;
+    const draft = draftOf(dc, key), differs = draft && (draft.text !== (entry.text ?? '') || entry.gone), { disabled, title } = access(), able = !disabled && !busy;
     return h('section', { key: 'value', class: 'value', 'aria-label': 'Value' },
       h('header', {},
         h('a', { class: 'back', href: keyLink(dc, folderOf(key)) }, 'Back'),
@@ -149,7 +145,7 @@ export function keyValue({ dc, signal, draw }) {
           : entry.text === null ? [h('p', { class: 'soft' }, 'This value cannot be edited safely as text.'), h('pre', { class: 'bytes' }, hex(entry.bytes))]
             : h('code-text', { text: entry.text }),
       theirs && h('div', { class: 'theirs', role: 'alert' },
-        h('h3', {}, entry.gone ? 'A key with this name already exists' : theirs.gone ? 'Another client deleted this key while you were editing' : 'Another client changed this key while you were editing'),
+        h('h3', {}, entry.gone ? 'A key with this name already exists' : `${otherWriter()} ${theirs.gone ? 'deleted' : 'changed'} this key while you were editing`),
         !theirs.gone && (theirs.text === null ? h('p', {}, 'The value is no longer text.') : diff(entry.text ?? '', theirs.text)),
         theirs.text !== null && h('button', { onclick: rebase }, 'Compare my text with theirs')),
       differs && !theirs && h('div', { class: 'changes' }, h('h3', {}, entry.gone ? 'New key' : 'Changes to save'), diff(entry.text ?? '', draft.text)),
