@@ -72,7 +72,7 @@ public sealed class BulkTests(Stage stage, GuardedStage guarded) : IClassFixture
         await tab.SelectAsync("mixed/");
         await tab.Click("Delete");
         await tab.ConfirmDeletionAsync(103, "mixed/");
-        await tab.Sees("Nothing was deleted.");
+        await tab.Sees("Nothing was deleted. Your token lacks key:write on some keys under \"mixed/\".");
         Assert.Equal(103, await guarded.Agent.CountAsync("mixed/", GuardedStage.Master));
 
         (await guarded.Agent.Api.Delete($"/v1/kv/mixed/?recurse&token={GuardedStage.Master}")).Expect(200);

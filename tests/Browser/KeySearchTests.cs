@@ -13,6 +13,9 @@ public sealed class KeySearchTests(Stage stage)
         await tab.Sees("14 found");
         await tab.SeesNot("so far");
         Assert.Equal(["k1099", "k2099", "z099/"], (await tab.Texts(".row .name"))[^3..]);
+        await tab.Click("k0990");
+        await tab.Sees("wide/k0990");
+        Assert.Equal("?filter=099", await tab.EvaluateAsync<string>("location.search"));
         await tab.Type("Search keys", "k");
         await tab.Sees("The first 1\u2009000 matches");
         await tab.Press("Ctrl+k");

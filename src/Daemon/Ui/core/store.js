@@ -37,8 +37,10 @@ export async function transact(dc, operations, signal) {
   const reply = await call('txn', { method: 'PUT', query: { dc }, signal, isWrite, body: stringify(operations.map(KV => ({ KV }))) });
   if (reply.status !== 409) return (reply.data.Results ?? []).map(result => result.KV);
   const refusal = reply.data.Errors?.find(({ What }) => !/(doesn't exist|index is stale)$/.test(What));
-  if (refusal) throw new Failure(refusal.What.includes('Permission denied') ? 'denied' : 'refused', refusal.What, 409);
-  return null;
+  if (!refusal) return null;
+  if (!refusal.What.includes('Permission denied')) throw new Failure('refused', refusal.What, 409);
+  const { Verb, Key } = operations[refusal.OpIndex];
+  throw new Failure('denied', `Your token lacks key:${isWrite ? 'write' : 'read'} on ${Verb.endsWith('-tree') ? 'some keys under ' : ''}"${Key}".`, 409);
 }
 
 /** Resolves to null if the key does not exist. Reads from the leader to see the latest write, or from any server if there is no leader. */

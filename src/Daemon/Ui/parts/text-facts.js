@@ -7,7 +7,13 @@ export const facts = all => h('p', { class: 'facts' }, all.filter(Boolean).join(
 
 export function json(text) {
   if (!/^\s*[{[]/.test(text ?? '') || text.length > largestJson) return false;
-  try { JSON.parse(text); return 'valid JSON'; } catch (fault) { return `not valid JSON${/\bline \d+/.exec(fault.message)?.[0].replace(/^/, ' in ') ?? ''}`; }
+  try {
+    JSON.parse(text);
+    return 'valid JSON';
+  } catch (fault) {
+    const line = /\bline (\d+) column/.exec(fault.message)?.[1];
+    return line ? `not valid JSON in line ${line}` : 'not valid JSON';
+  }
 }
 
 export function hex(all) {

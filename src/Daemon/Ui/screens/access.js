@@ -2,7 +2,7 @@
 import { h, render } from '../core/view.js';
 import { bare, kinds, templateVariable } from '../core/access.js';
 import { settings } from '../core/api.js';
-import { go, here, link, note } from '../core/place.js';
+import { go, here, link, note, onMove } from '../core/place.js';
 import { onPulse } from '../core/pulse.js';
 import { onRights, writing } from '../core/rights.js';
 import { watch } from '../core/watch.js';
@@ -48,6 +48,7 @@ export async function show(host, context) {
   draw();
   onPulse(draw, signal);
   onRights(draw, signal);
+  onMove(() => { text = here().query.get('filter') ?? ''; draw(); }, signal);
   watch(`acl/${name}`, {
     query: { dc }, signal,
     onData(data) {

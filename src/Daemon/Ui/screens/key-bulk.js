@@ -47,9 +47,9 @@ export async function deleteKeys(dc, names, folder) {
 /** Returns the entries of a text in the "kv export" format, or null. As in "kv import", the last entry for a key takes precedence. */
 function parseExport(text) {
   try {
-    const all = parse(text).map(({ key, flags, value }) => ({ Key: key, Flags: flags ?? 0, Value: btoa(atob(value ?? '')) }));
-    const isValid = all.every(({ Key, Flags }) => typeof Key === 'string' && Key && /^\d+$/.test(Flags));
-    return isValid ? [...new Map(all.map(entry => [entry.Key, entry])).values()] : null;
+    const all = parse(text).map(({ key, flags, value }) => ({ Key: key, Flags: flags ?? 0, Value: value ?? '' }));
+    if (!all.every(({ Key, Flags, Value }) => typeof Key === 'string' && Key && typeof Value === 'string' && /^\d+$/.test(Flags))) return null;
+    return [...new Map(all.map(entry => [entry.Key, { ...entry, Value: btoa(atob(entry.Value)) }])).values()];
   } catch {
     return null;
   }

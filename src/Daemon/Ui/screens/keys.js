@@ -29,12 +29,16 @@ export function show(host, { dc, signal }) {
     const now = key !== null ? key.slice(0, key.lastIndexOf('/', key.length - 2) + 1) : (creating ? [...parts.slice(0, -1), ''] : parts).join('/').replace(/([^/])$/, '$1/');
     if (now !== folder) {
       folder = now;
-      text = here().query.get('filter') ?? '';
-      scope = here().query.get('in') ?? '';
       marked = new Set();
       marking = false;
       follow();
-      seek();
+      readSearch();
+    } else if (here().query.has('filter')) {
+      readSearch();
+    } else {
+      // A search continues while the user opens the folder's keys, so their addresses get it too.
+      note('filter', text);
+      note('in', scope);
     }
     if (key !== value.key) value.show(key);
     past.show(key === null && !creating && here().query.has('history') ? folder : null);
@@ -76,11 +80,15 @@ export function show(host, { dc, signal }) {
     return notice('missing', '', { title: 'No name matches', help: '', action: again('Search subfolders', () => set('in', 'below')) });
   }
 
-  function set(name, now) {
-    note(name, now);
+  function readSearch() {
     text = here().query.get('filter') ?? '';
     scope = here().query.get('in') ?? '';
     seek();
+  }
+
+  function set(name, now) {
+    note(name, now);
+    readSearch();
     draw();
   }
 
