@@ -10,14 +10,12 @@ import { go, link } from '../core/place.js';
 import { onPulse } from '../core/pulse.js';
 import { authorize, onRights, writing } from '../core/rights.js';
 import { turns } from '../core/turns.js';
-import { catchUp, shown, sleep, watch } from '../core/watch.js';
+import { catchUp, poll, watch } from '../core/watch.js';
 import { list, many } from '../core/words.js';
 import { confirm, openDialog } from '../parts/dialog.js';
 import { notice } from '../parts/notice.js';
 import { rightsTable } from '../parts/rights-table.js';
 import { forms, loadNames } from './access-forms.js';
-
-const usersInterval = 10_000;
 
 export function show(host, { dc, signal, kind, name, id }) {
   const isNew = id === 'create', form = forms[name], place = `${dc} ${name}`, all = link(dc, 'acls', name);
@@ -165,21 +163,13 @@ export function show(host, { dc, signal, kind, name, id }) {
   const userLinks = ([each, some]) => some.length > 0 && h('p', {}, `${kinds[each].title}: `, some.length > 12 ? list(some.map(kinds[each].nameOf), 12)
     : some.map((user, at) => [at > 0 && ', ', h('a', { href: link(dc, 'acls', each, user[kinds[each].id]) }, kinds[each].nameOf(user))]));
 
-  /** The users are polled, because a tab holds only one blocking query. While they cannot be read, none are shown. */
-  async function followUsers() {
-    for (; await shown(signal), !signal.aborted; await sleep(usersInterval, signal)) {
-      having = await users(dc, kind, id, signal).catch(() => null);
-      draw();
-    }
-  }
-
   bind('e', 'Edit', () => { if (item && !draft() && !writing(dc, 'acl').disabled) edit(); }, signal);
   onPulse(draw, signal);
   onRights(draw, signal);
   if (isNew) return edit();
   draw();
   if (draft()) edit();
-  if (kind.of) followUsers();
+  if (kind.of) poll(async () => { having = await users(dc, kind, id, signal); draw(); }, signal);
   const turn = turns();
   watch(`${kind.at}/${path(id)}`, {
     query: { dc }, signal, isGone: mayBeGone,
