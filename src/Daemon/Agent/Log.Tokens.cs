@@ -17,4 +17,9 @@ internal static partial class TokenLog
 
     [LoggerMessage(5693, LogLevel.Information, "Updated agent's ACL token: token={Kind}")]
     public static partial void Updated(ILogger logger, string kind);
+
+    [LoggerMessage(5694, LogLevel.Warning,
+        "the reload dropped the \"{Kind}\" token that was set through the API. "
+        + "To retain a token, put it into acl.tokens, or enable acl.enable_token_persistence and set it again")]
+    public static partial void Dropped(ILogger logger, string kind);
 }

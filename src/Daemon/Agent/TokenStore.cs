@@ -18,9 +18,11 @@ internal sealed class TokenStore(ILogger? logger = null)
     private readonly Lock _changing = new();
     private readonly WorkQueue _changes = new("agent-tokens");
     private volatile AclTokens _tokens = new();
+    private AclTokens _configured = new();
 
-    // Only the tokens that were set through the API.
+    // Only the tokens that were set through the API, and those among them that the file lacks.
     private AclTokens _set = new();
+    private AclTokens _unsaved = new();
     private TokenFile? _file;
 
     /// <summary>Raised when a token used for syncing with the catalog changes.</summary>
@@ -70,8 +72,8 @@ internal sealed class TokenStore(ILogger? logger = null)
         (stored == FileReference ? Resolve(stored) : ResolveOrUser(stored)) is { Length: > 0 } token ? token : Agent;
 
     /// <summary>
-    /// Loads the configured tokens, at startup and on each reload. Persisted tokens take precedence; tokens that were set at runtime but
-    /// not persisted are discarded.
+    /// Loads the configured tokens, at startup and on each reload. Persisted tokens take precedence. Another token from the API is retained
+    /// only if neither the previous nor this configuration has one of its kind, so that a reload can replace or remove a configured token.
     /// </summary>
     public void Load(AgentConfig config)
     {
@@ -80,15 +82,22 @@ internal sealed class TokenStore(ILogger? logger = null)
         {
             _file = keeps ? new TokenFile(config.Node.DataDir) : null;
             _set = GetPersisted();
-            AclTokens tokens = config.Acl.Tokens;
+            AclTokens tokens = config.Acl.Tokens, retained = new();
             foreach (AgentTokenKind kind in AgentTokenKind.All)
             {
-                if (kind.Get(_set) is not { Length: > 0 } persisted) continue;
-                if (kind.Get(tokens).Length > 0) TokenLog.FileWins(_logger, kind.Name);
-                tokens = kind.With(tokens, persisted);
+                if (kind.Get(_set) is { Length: > 0 } persisted)
+                {
+                    if (kind.Get(tokens).Length > 0) TokenLog.FileWins(_logger, kind.Name);
+                    tokens = kind.With(tokens, persisted);
+                }
+                else if (kind.Get(tokens).Length == 0 && kind.Get(_configured).Length == 0)
+                {
+                    tokens = kind.With(tokens, kind.Get(_unsaved));
+                    retained = kind.With(retained, kind.Get(_unsaved));
+                }
             }
 
-            _tokens = tokens;
+            (_tokens, _configured, _unsaved) = (tokens, config.Acl.Tokens, retained);
         }
     }
 
@@ -99,10 +108,11 @@ internal sealed class TokenStore(ILogger? logger = null)
     {
         lock (_changing)
         {
-            (AclTokens, AclTokens, TokenFile?) previous = (_tokens, _set, _file);
+            (AclTokens, AclTokens, AclTokens Set, AclTokens Unsaved, TokenFile?) previous = (_tokens, _configured, _set, _unsaved, _file);
             Load(config);
             string? error = apply();
-            if (error is not null) (_tokens, _set, _file) = previous;
+            if (error is null) WarnOfDropped(previous.Set, previous.Unsaved);
+            else (_tokens, _configured, _set, _unsaved, _file) = previous;
             return error;
         }
     }
@@ -122,6 +132,7 @@ internal sealed class TokenStore(ILogger? logger = null)
             _tokens = kind.With(_tokens, token);
             _set = kind.With(_set, token);
             error = Keep();
+            _unsaved = kind.With(_unsaved, _file is null || error is not null ? token : "");
         }
 
         if (isNew && kind.DecidesSync) SyncWanted?.Invoke();
@@ -140,6 +151,15 @@ internal sealed class TokenStore(ILogger? logger = null)
         }
 
         SyncWanted?.Invoke();
+    }
+
+    private void WarnOfDropped(AclTokens set, AclTokens unsaved)
+    {
+        foreach (AgentTokenKind kind in AgentTokenKind.All)
+        {
+            string previous = kind.Get(unsaved) is { Length: > 0 } token ? token : kind.Get(set);
+            if (previous.Length > 0 && previous != kind.Get(_tokens)) TokenLog.Dropped(_logger, kind.Name);
+        }
     }
 
     private AclTokens GetPersisted()

@@ -75,6 +75,49 @@ public sealed class TokenStoreTests : IDisposable
     }
 
     [Theory]
+    [InlineData("", "", "set", 0)]
+    [InlineData("", "new", "new", 1)]
+    [InlineData("old", "", "", 1)]
+    [InlineData("old", "old", "old", 1)]
+    [InlineData("", "set", "set", 0)]
+    public void Reload_retains_a_token_from_the_API_only_if_no_configuration_has_one(string before, string after, string expected, int warnings)
+    {
+        TokenStore tokens = Start(new AclTokens { Dns = before }, keeps: false);
+        Assert.Null(tokens.Set(Kind("dns"), "set"));
+
+        for (int i = 0; i < 2; i++) Assert.Null(tokens.Reload(Config(new AclTokens { Dns = after }, keeps: false), static () => null));
+
+        Assert.Equal((expected, warnings), (tokens.Dns, _log.Lines.Count()));
+        Assert.All(_log.Lines, static line => Assert.StartsWith("Warning: the reload dropped the \"dns\" token", line, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Failed_reload_drops_no_token()
+    {
+        TokenStore tokens = Start(new AclTokens(), keeps: false);
+        Assert.Null(tokens.Set(Kind("dns"), "set"));
+
+        Assert.Equal("invalid", tokens.Reload(Config(new AclTokens { Dns = "new" }, keeps: false), static () => "invalid"));
+        Assert.Null(tokens.Reload(Config(new AclTokens(), keeps: false), static () => null));
+
+        Assert.Equal("set", tokens.Dns);
+        Assert.Empty(_log.Lines);
+    }
+
+    [Fact]
+    public void Deleting_the_file_and_reloading_drops_a_persisted_token()
+    {
+        TokenStore tokens = Start(new AclTokens());
+        Assert.Null(tokens.Set(Kind("dns"), "set"));
+        File.Delete(FilePath);
+
+        Assert.Null(tokens.Reload(Config(new AclTokens()), static () => null));
+
+        Assert.Empty(tokens.Dns);
+        Assert.Contains("dropped the \"dns\" token", Assert.Single(_log.Lines), StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("{\"default\":", "unexpected end of JSON input")]
     [InlineData("{\"default\":7}", "json: cannot unmarshal number into Go struct field persistedTokens.default of type string")]
     public void A_corrupt_file_is_logged_and_ignored(string content, string error)

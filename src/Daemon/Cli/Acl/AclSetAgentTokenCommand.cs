@@ -20,8 +20,9 @@ internal sealed class AclSetAgentTokenCommand : ClientCommand
     protected override string Usage => """
         Usage: consul-fast acl set-agent-token [options] TYPE TOKEN
 
-          Sets one of the tokens that the agent itself uses. The token is lost when the
-          agent restarts, unless acl.enable_token_persistence is set.
+          Sets one of the tokens that the agent itself uses. Without
+          acl.enable_token_persistence, the token is lost when the agent restarts, and
+          also in a reload if the configuration has a token of that type.
 
             default       Used for requests, services and checks that have no token.
                           If unset, the anonymous token is used.
