@@ -14,6 +14,10 @@ public sealed class SystemdUnitTests
         Assert.Empty(s_unit.Select(GetName).Intersect(["PrivateTmp", "ProtectHome", "DynamicUser", "TemporaryFileSystem"]));
     }
 
+    /// <summary>Root reads the file, so it must be outside <c>/etc/consul.d</c>, which the service's user may own.</summary>
+    [Fact]
+    public void Environment_file_is_optional() => Assert.Contains("EnvironmentFile=-/etc/default/consul-fast", s_unit);
+
     [Fact]
     public void Drop_in_resets_every_sandbox_setting()
     {
