@@ -440,7 +440,7 @@ internal sealed class ServerNode : IAgentRole
         ServerDependencies agent = server.Agent;
         var survey = new ServerSurvey(
             server, agent.Config, agent.Lan, server.Network.Pool, agent.Tls, agent.Cluster, mesh.Ca, mesh.Bootstrap, server.Levels,
-            () => schedule.Failure);
+            schedule);
         survey.AddTo(methods);
         new QuorumRecovery(server, survey, server.Raft.Node.ForceNewClusterAsync, agent.Cluster, agent.Lan, server.Logger).AddTo(methods);
     }

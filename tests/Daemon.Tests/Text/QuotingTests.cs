@@ -38,11 +38,11 @@ public sealed partial class QuotingTests
     public async Task Doctor_commands_receive_names_unchanged()
     {
         using StubAgent agent = new StubAgent().Respond("GET /v1/internal/ui/nodes?stale=", """
-            [{"Node":"-prune","Services":[{"ID":"a"}],"Checks":[{"CheckID":"serfHealth","Status":"critical"}]},
-            {"Node":"n2","Address":"::1","Services":[{"ID":"a"}],"Checks":[
-              {"CheckID":"c","Status":"critical","ServiceID":"web","ServiceName":"web;echo ran;:","Output":"\u001b[2Jdown"},
+            [{"Node":"-prune","Services":[{"ID":"a","Service":"a"}],"Checks":[{"CheckID":"serfHealth","Status":"critical"}]},
+            {"Node":"n2","Address":"::1","Services":[{"ID":"web","Service":"web;echo ran;:"},{"ID":"x\n$ echo ran","Service":"x"}],"Checks":[
+              {"CheckID":"c","Status":"critical","ServiceID":"web","Output":"\u001b[2Jdown"},
               {"CheckID":"_service_maintenance:x","Status":"critical","ServiceID":"x\n$ echo ran"}]},
-            {"Node":"it's \"old\"","Services":[{"ID":"a"}],"Checks":[]}]
+            {"Node":"it's \"old\"","Services":[{"ID":"b","Service":"b"}],"Checks":[]}]
             """);
         CliRun run = await agent.Run("doctor");
         Assert.DoesNotContain('\u001b', run.Out);
@@ -50,10 +50,11 @@ public sealed partial class QuotingTests
             .Where(static line => line.StartsWith("$ ", StringComparison.Ordinal)).Select(static line => "printf '%s|' " + line[2..]);
         Assert.Equal(
             [
-                "curl", $"http://{agent.Address}/v1/health/node/-prune?pretty=",
-                "curl", $"http://{agent.Address}/v1/health/checks/web;echo%20ran;:?pretty=",
-                "consul-fast", "maint", "-disable", "-service=x\n$ echo ran",
+                "curl", $"http://{agent.Address}/v1/health/service/a?pretty=",
+                "curl", $"http://{agent.Address}/v1/health/service/web;echo%20ran;:?pretty=",
                 "curl", $"http://{agent.Address}/v1/catalog/node/it%27s%20%22old%22?pretty=",
+                "curl", $"http://{agent.Address}/v1/health/node/-prune?pretty=",
+                "consul-fast", "maint", "-disable", "-service=x\n$ echo ran",
             ],
             await RunInShellAsync(string.Join('\n', commands)));
     }

@@ -71,14 +71,14 @@ internal sealed class Diagnosis(IReadOnlySet<string> selected)
     public void MarkUnknown(string[] areas, string error, string permissions) => MarkUnknown(
         areas,
         _hasNoTokensYet && (RpcErrors.IsTokenNotFound(error) || RpcErrors.MentionsNoLeader(error))
-            ? "no ACL token exists before the first leader; for more details, pass the agent's agent_recovery token with -token"
+            ? "the queried server has no ACL tokens yet; for more details, pass the agent's agent_recovery token with -token"
         : RpcErrors.IsPermissionDenied(error) || InternalMethods.IsKeyringReadDenied(error) ? $"{error} (requires {permissions})"
         : error);
 
     /// <summary>Records that a finding in another area concerns this area too, so that it is not listed as healthy.</summary>
     public void MarkImplicated(string area) => _implicated.Add(area);
 
-    /// <summary>Records that the cluster has never had a leader, which is why it cannot know the token.</summary>
+    /// <summary>Records that the queried server has no Raft data, which is why it cannot know the token.</summary>
     public void ExplainUnknownTokens() => _hasNoTokensYet = true;
 
     /// <summary>Records that a check does not apply to this kind of agent. Does not affect the exit code.</summary>

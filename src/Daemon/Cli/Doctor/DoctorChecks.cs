@@ -7,6 +7,7 @@ internal sealed class DoctorChecks(DoctorClient client, Diagnosis diagnosis, Rem
 {
     private static readonly string[] s_needAgent = [Areas.Acls, Areas.Certificates, Areas.Dns, Areas.Settings];
     private static readonly string[] s_needState = [Areas.Dns, Areas.GossipKeys, Areas.Services];
+    private static readonly string[] s_needStaleReads = [Areas.Services, Areas.Settings];
     private static readonly string[] s_needServers = [.. ServerDiagnosis.CheckedAreas, .. s_needState, Areas.Federation];
 
     private readonly CertificateDiagnosis _certificates = new(client, diagnosis, remedies);
@@ -86,15 +87,23 @@ internal sealed class DoctorChecks(DoctorClient client, Diagnosis diagnosis, Rem
         await _peerings.RunAsync(agent, hasLeader: hasReports ? servers.HasLeader : !lacksLeader);
         if (!isBootstrapped)
         {
-            diagnosis.MarkUnknown(s_needState, "not checked until the cluster has its first leader");
+            diagnosis.MarkUnknown(s_needState, "not checked until the queried server belongs to a cluster with a leader");
             return;
         }
 
         await new KeyringDiagnosis(client, diagnosis, remedies).RunAsync(agent);
+        if (lacksLeader && diagnosis.IsSelected(s_needStaleReads) && await _election.HoldsStaleReadsAsync())
+            diagnosis.MarkUnknown(s_needStaleReads, "not checked, because a restarted server serves no data until it has a leader");
+        else await CheckStoredDataAsync(agent, servers.ShortOfMemory);
+        if (agent is not null) await new DnsDiagnosis(client, diagnosis, remedies).RunAsync(agent);
+    }
+
+    /// <param name="shortOfMemory">The name of a server whose memory is nearly full, or null.</param>
+    private async Task CheckStoredDataAsync(AgentInfo? agent, string? shortOfMemory)
+    {
         await new MeshDiagnosis(client, diagnosis, remedies, _certificates).RunAsync();
-        if (servers.ShortOfMemory is { } name)
+        if (shortOfMemory is { } name)
             diagnosis.MarkSkipped(Areas.Services, $"the memory of {name} is nearly full, and reading the whole catalog could exhaust it");
         else await new ServiceDiagnosis(client, diagnosis, remedies).RunAsync(agent);
-        if (agent is not null) await new DnsDiagnosis(client, diagnosis, remedies).RunAsync(agent);
     }
 }

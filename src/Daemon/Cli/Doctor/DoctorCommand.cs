@@ -45,7 +45,7 @@ internal sealed class DoctorCommand : ClientCommand
 
           The exit code is 2 if a finding is CRITICAL or a WARNING, otherwise 1 if a
           check could not run (UNKNOWN), and otherwise 0. An ADVISORY, such as missing
-          TLS, does not affect the exit code.
+          TLS or a service that has lost only some instances, does not affect it.
 
           With ACLs, the token requires read access to operator, keyring, and all
           agents, nodes and services. For -only=cluster, operator:read is enough.

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Storage.ConfigEntries;
 
 namespace Consul.Fast.Daemon.Cli.Doctor;
 
@@ -9,12 +10,21 @@ namespace Consul.Fast.Daemon.Cli.Doctor;
 /// </summary>
 internal sealed class LeaderDiagnosis(DoctorClient client, Diagnosis diagnosis, Remedies remedies)
 {
+    private const int ProbeSeconds = 2;
+
     /// <summary>Returns whether the server that handles the requests has a Raft configuration. Assumes so if that is unknown.</summary>
     public async Task<bool> IsBootstrappedAsync()
     {
         Reply reply = await client.GetAsync("/v1/status/peers");
         return !reply.TryRead(ReadPeers, out string[]? peers, out _) || peers.Length > 0;
     }
+
+    /// <summary>
+    /// Returns whether a small stale read waits for a leader, as on a server that has had none since it started. Each further read would
+    /// wait for the whole <c>rpc_hold_timeout</c>.
+    /// </summary>
+    public async Task<bool> HoldsStaleReadsAsync() =>
+        (await client.GetAsync("/v1/config/" + ConfigEntryKinds.ProxyDefaults, new QueryText().Add("stale"), ProbeSeconds)).Status == 0;
 
     public async Task ReportAsync(bool isBootstrapped)
     {
@@ -41,13 +51,15 @@ internal sealed class LeaderDiagnosis(DoctorClient client, Diagnosis diagnosis, 
         diagnosis.AddCritical(Areas.Quorum, $"the cluster is not bootstrapped yet: {cause}", Remedies.ShowLog);
     }
 
+    /// <summary>Reports that the queried server has no Raft configuration, although another server has one.</summary>
+    public void ReportNotAdded(string other) => diagnosis.AddCritical(
+        Areas.Quorum, $"the queried server is waiting for the leader to add it to the cluster of {other}. Run doctor on that server");
+
     private void ReportWaiting(GossipMember[] alive)
     {
         if (Array.Find(alive, static each => each.HasCluster) is { } member)
         {
-            diagnosis.AddCritical(
-                Areas.Quorum,
-                $"the queried server is waiting for the leader to add it to the cluster of {member.Name}. Run doctor on that server");
+            ReportNotAdded(member.Name);
             return;
         }
 

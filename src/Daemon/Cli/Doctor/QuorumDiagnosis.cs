@@ -23,7 +23,9 @@ internal sealed class QuorumDiagnosis(DoctorClient client, Diagnosis diagnosis, 
             foreach (SurveyedServer server in servers.Where(static each => each.IsDisconnected))
                 ReportDisconnected(server, risk: "");
             string[] joined = [.. electable.Where(static each => each.IsAlive).Select(static each => each.Name)];
-            new LeaderDiagnosis(client, diagnosis, remedies).ReportWaiting(joined, expectations.DefaultIfEmpty().Max());
+            var election = new LeaderDiagnosis(client, diagnosis, remedies);
+            if (Array.Find(servers, static each => each.LastIndex > 0) is { } member) election.ReportNotAdded(member.Name);
+            else election.ReportWaiting(joined, expectations.DefaultIfEmpty().Max());
             return;
         }
 

@@ -73,6 +73,7 @@ internal sealed class ServerDiagnosis(DoctorClient client, Diagnosis diagnosis, 
         if (servers.Any(static each => each.IsDisconnected)) diagnosis.MarkImplicated(Areas.Clocks);
         foreach (SurveyedServer server in reporting) Check(server);
         Compare(reporting, isComplete: reporting.Length == servers.Length);
+        CheckSchedules(servers);
         ReportIgnoredRestore([.. reporting.Where(static each => each.IsRestoreIgnored).Select(static each => each.Name)]);
         KvStoreDiagnosis.Check(reporting, diagnosis);
         PerformanceDiagnosis.Check(servers, diagnosis);
@@ -110,6 +111,16 @@ internal sealed class ServerDiagnosis(DoctorClient client, Diagnosis diagnosis, 
                 diagnosis.AddCritical(Areas.Quorum, server.FenceReason, remedy);
             }
         }
+    }
+
+    /// <summary>An advisory, because another program may save snapshots. A server that sent no report may have a schedule.</summary>
+    private void CheckSchedules(SurveyedServer[] servers)
+    {
+        if (servers.Length == 0 || !servers.All(static each => each.AreBackupsDisabled)) return;
+        diagnosis.AddAdvisory(
+            Areas.Backups,
+            "no server saves snapshots on a schedule. Unless another program saves them, set snapshot_schedule.path on the servers",
+            remedies.FormatForDatacenter("snapshot save", "backup.snap"));
     }
 
     private void ReportIgnoredRestore(string[] names)

@@ -75,6 +75,8 @@ internal sealed class SurveyedServer(JsonElement item)
 
     public string BackupError { get; } = item.Field("Report").Text("BackupError");
 
+    public bool AreBackupsDisabled { get; } = item.Field("Report").Flag("BackupsDisabled");
+
     public bool IsRestoreIgnored { get; } = item.Field("Report").Flag("RestoreIgnored");
 
     public long KvStoreBytes { get; } = (long)item.Field("Report").Number("KVStoreBytes");

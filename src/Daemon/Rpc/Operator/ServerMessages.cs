@@ -68,6 +68,10 @@ public sealed record ServerReport
     /// <summary>Why the last scheduled snapshot failed; empty if it succeeded.</summary>
     public string BackupError { get; init; } = "";
 
+    /// <summary>Whether the server has no snapshot schedule. Omitted if it has one, and by Consul.Fast 0.5.0.</summary>
+    [Field(OmitEmpty = true)]
+    public bool BackupsDisabled { get; init; }
+
     /// <summary>Whether the server has <c>restore</c> set, but its cluster has never restored a snapshot. Omitted if false.</summary>
     [Field(OmitEmpty = true)]
     public bool RestoreIgnored { get; init; }

@@ -6,6 +6,7 @@ using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Daemon.Server.Backup;
 using Consul.Fast.Daemon.Server.Connect;
 using Consul.Fast.Daemon.Server.Restore;
 using Consul.Fast.Daemon.Telemetry.Load.Core;
@@ -23,7 +24,7 @@ namespace Consul.Fast.Daemon.Server.Recovery;
 /// </summary>
 internal sealed class ServerSurvey(
     IServerContext server, AgentConfig config, LocalPool lan, RpcPool pool, TlsContext tls, ClusterIdentity cluster,
-    CertificateAuthority ca, ConfigEntryBootstrap bootstrap, StateLevelGate levels, Func<string> backupError)
+    CertificateAuthority ca, ConfigEntryBootstrap bootstrap, StateLevelGate levels, SnapshotSchedule schedule)
 {
     /// <summary>
     /// A server that does not reply within this timeout is treated as unreachable. It is short because a caller is waiting.
@@ -207,7 +208,8 @@ internal sealed class ServerSurvey(
             CaError = caHealth.Error ?? "",
             CaWarning = caHealth.Warning ?? "",
             SkippedIntentions = server.ConsistentReadReady ? [.. bootstrap.DescribeSkippedIntentions()] : null,
-            BackupError = backupError(),
+            BackupError = schedule.Failure,
+            BackupsDisabled = !schedule.IsEnabled,
             RestoreIgnored = IgnoredRestore.Applies(server),
             StateLevel = levels.Level,
             IgnoresIdempotencyKeys = levels.IgnoresKeys,

@@ -8,7 +8,7 @@ namespace Consul.Fast.Daemon.Tests.Cli;
 public sealed class DoctorCommandTests
 {
     private const string FailingService = """
-        [{"Node":"n2","Services":[{"ID":"api-1"}],"Checks":[{"CheckID":"serfHealth","Status":"passing"},
+        [{"Node":"n2","Services":[{"ID":"api-1","Service":"api"}],"Checks":[{"CheckID":"serfHealth","Status":"passing"},
         {"CheckID":"c","Name":"port","Status":"critical","ServiceID":"api-1","ServiceName":"api","Type":"tcp","Output":"refused\nmore"}]}]
         """;
 
@@ -171,21 +171,23 @@ public sealed class DoctorCommandTests
     public async Task Unhealthy_services_are_reported_without_advice_to_delete_them()
     {
         using StubAgent agent = CreateAgent(Voter("s1")).Respond("GET /v1/internal/ui/nodes?stale=", FailingService[..^1] + """
-            ,{"Node":"n1","Services":[{"ID":"web"},{"ID":"db"}],"Checks":[{"CheckID":"serfHealth","Status":"critical"}]},
+            ,{"Node":"n1","Services":[{"ID":"db","Service":"db"}],"Checks":[{"CheckID":"serfHealth","Status":"critical"}]},
             {"Node":"n3","Services":[{"ID":"postgres"}],"Checks":[]},
             {"Node":"n4","Meta":{"external-node":"true"},"Services":[{"ID":"cloud"}],"Checks":[]},
-            {"Node":"s1","Services":[{"ID":"a"}],"Checks":[{"CheckID":"_service_maintenance:a","Status":"critical","ServiceID":"a","Notes":"disk"}]}]
+            {"Node":"s1","Services":[{"ID":"a","Service":"a"}],"Checks":[{"CheckID":"_service_maintenance:a","Status":"critical","ServiceID":"a","Notes":"disk"}]}]
             """);
         CliRun run = await CliRun.Create("doctor", "-only=services", $"-http-addr={agent.Address}");
         Assert.Equal(
             $"""
-            CRITICAL  services: the agent on n1 has failed, so its 2 services are excluded from DNS and health queries. Restart the agent, or restore the network to it
-                      $ curl 'http://{agent.Address}/v1/health/node/n1?pretty='
-            WARNING   services: api-1 on n2 is critical; failing check "port": refused
-                      $ curl 'http://{agent.Address}/v1/health/checks/api?pretty='
+            WARNING   services: api has no healthy instance (1 critical): api-1 on n2 is critical; failing check "port": refused
+                      $ curl 'http://{agent.Address}/v1/health/service/api?pretty='
+            WARNING   services: db has no healthy instance (1 critical): the agent on n1 has failed
+                      $ curl 'http://{agent.Address}/v1/health/service/db?pretty='
             WARNING   services: n3 has no agent and no checks, so its service postgres is always reported as healthy. If this is intended, register the node with the metadata external-node=true
                       $ curl 'http://{agent.Address}/v1/catalog/node/n3?pretty='
-            WARNING   services: a on s1 is in maintenance mode (disk). When the work is done, disable it on s1
+            ADVISORY  services: the agent on n1 has failed, so its services are excluded from DNS and health queries. Restart the agent, or restore the network to it
+                      $ curl 'http://{agent.Address}/v1/health/node/n1?pretty='
+            ADVISORY  services: a has no healthy instance (1 in maintenance): a on s1 is in maintenance mode (disk). When the work is done, disable it on s1
                       $ consul-fast maint -http-addr={agent.Address} -disable -service=a
 
             """,

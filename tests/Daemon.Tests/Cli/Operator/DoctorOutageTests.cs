@@ -119,6 +119,27 @@ public sealed class DoctorOutageTests
         Assert.DoesNotContain("raft recover", run.Out, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Emptied_server_does_not_call_its_cluster_new()
+    {
+        using StubAgent agent = CreateAgent(
+                """{"ID":"a","Node":"s1","Status":"alive","Answers":true,"Report":{}}""",
+                """{"ID":"b","Node":"s2","Status":"alive","Answers":true,"Report":{"LastIndex":9}}""")
+            .Respond("GET /v1/status/leader", "\"\"").Respond("GET /v1/status/peers", "[]");
+        string report = (await agent.Run("doctor")).Out;
+        Assert.StartsWith("CRITICAL  quorum: the queried server is waiting for the leader to add it to the cluster of s2", report, StringComparison.Ordinal);
+        Assert.DoesNotMatch("first leader|bootstrap", report);
+    }
+
+    [Fact]
+    public async Task Restarted_server_without_a_leader_is_sent_only_one_read_that_it_holds()
+    {
+        using StubAgent agent = CreateAgent(Voter("s1")).Respond("GET /v1/status/leader", "\"\"")
+            .Respond("GET /v1/config/proxy-defaults?stale=", "", status: 0);
+        Assert.Contains("UNKNOWN   services, settings: not checked, because a restarted server", (await agent.Run("doctor")).Out, StringComparison.Ordinal);
+        Assert.Single(agent.Requests, static request => request.Contains("stale", StringComparison.Ordinal));
+    }
+
     [Theory]
     [InlineData(200, "\"10.1.0.1:8300\"", 1, "OK        federation")]
     [InlineData(200, "\"\"", 1, "CRITICAL  federation: datacenter dc2 has no leader\n          $ consul-fast doctor -datacenter=dc2")]
