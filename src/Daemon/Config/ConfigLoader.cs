@@ -32,7 +32,7 @@ internal sealed record LoadedConfig(
     AgentConfig Config, IReadOnlyList<string> Warnings, IReadOnlyList<string> NotYetEffective, ConfigObject Source,
     ConfigEnvironment Environment)
 {
-    /// <summary>The sources, in the order in which they were merged.</summary>
+    /// <summary>The sources, in ascending order of precedence.</summary>
     public IReadOnlyList<ConfigLayer> Layers { get; init; } = [];
 
     /// <summary>The environment variables whose values contain secret settings.</summary>
@@ -93,6 +93,7 @@ internal static class ConfigLoader
         var imageSettings = new ImageSettings(image, environment, warnings);
         if (image.IsImage) imageSettings.AppendTo(layers, devMode);
         ConfigObject merged = SourceMerger.Merge(layers);
+        layers.Insert(0, Preset.CreateLayer(new ConfigReader(merged, environment, devMode)));
         AclBuilder.AddImpliedKeys(merged);
         NearMiss[] nearMisses = FindNearMisses(merged, layers, environment, devMode);
         warnings.AddRange(nearMisses.Select(static each => each.Warning));

@@ -19,6 +19,7 @@ public sealed class KeyTableTests
         ["kv_replication[].destination_prefix"] = "\"y/\"",
         ["kv_replication[].excludes"] = "[\"z/z\"]",
         ["kv_replication[].prefix"] = "\"y/\"",
+        ["preset"] = "\"recommended\"",
         ["server_rejoin_age_max"] = "\"24h\"",
         ["advertise_addr"] = "\"10.9.9.9\"",
         ["advertise_addr_wan"] = "\"10.9.9.9\"",

@@ -28,8 +28,21 @@ public sealed class DoctorTests
 
         (await agent.Api.Put("/v1/agent/service/register", """{"Name":"web","Port":80,"Check":{"TTL":"10m"}}""")).Expect(200);
         await Until.True(
-            async () => (await agent.Run("doctor")).Out.Contains("WARNING   services: web on n1 is critical; no passing update for TTL check", StringComparison.Ordinal),
+            async () => (await agent.Run("doctor")).Out.Contains(
+                "WARNING   services: web has no healthy instance (1 critical): web on n1 is critical; no passing update for TTL check",
+                StringComparison.Ordinal),
             "the service is found");
+    }
+
+    [Theory]
+    [InlineData("", "ADVISORY  backups: no server saves snapshots on a schedule")]
+    [InlineData("recommended", "No problems found")]
+    public async Task Server_without_the_preset_has_no_backups(string preset, string expected)
+    {
+        using Agent agent = await Agent.StartAsync(new AgentOptions { Config = $$"""{"preset":"{{preset}}"}""" });
+        CommandResult result = await agent.Run("doctor", "-only=backups");
+        Assert.Equal(0, result.Exit);
+        Assert.StartsWith(expected, result.Out, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -110,6 +123,7 @@ public sealed class DoctorTests
         (await agent.Api.Put("/v1/agent/token/dns?token=root", """{"Token":"unknown"}""")).Expect(200);
         Assert.True(await SaysAsync(agent, "because the dns token does not exist"));
         (await agent.Api.Put("/v1/agent/token/dns?token=root", """{"Token":"root"}""")).Expect(200);
+        (await agent.Api.Put("/v1/agent/reload?token=root", "")).Expect(200);
         Assert.Equal(new CommandResult(0, "OK        dns\n", ""), await agent.Run("doctor", "-token=root", "-only=dns"));
     }
 

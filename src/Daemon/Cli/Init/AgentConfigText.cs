@@ -1,12 +1,16 @@
 using System.Net;
 using Consul.Fast.Daemon.Cli.Credentials;
+using Consul.Fast.Daemon.Config.Build;
 using Consul.Fast.Daemon.Config.Sources;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Init;
 
-/// <summary>Formats the configuration of the new hosts of one datacenter.</summary>
+/// <summary>
+/// Formats the configuration of the new hosts of one datacenter. It has the values of the <see cref="Preset"/> instead of its name, which
+/// an older binary would reject after a rollback.
+/// </summary>
 /// <param name="Cluster">The cluster, including the new hosts.</param>
 /// <param name="DataDirectory">The value of <c>-data-dir</c>; empty for the default.</param>
 internal sealed record AgentConfigText(ClusterDescription Cluster, string Datacenter, string GossipKey, string DataDirectory)
@@ -18,13 +22,6 @@ internal sealed record AgentConfigText(ClusterDescription Cluster, string Datace
 
         # Envoy sidecars get new certificates and intentions without closing their connections.
         xds { dynamic_updates = true }
-
-        """;
-
-    private const string StaleDns = """
-
-        # While no server is available, DNS serves its last results up to this age.
-        dns_config { stale_if_error = "24h" }
 
         """;
 
@@ -54,7 +51,7 @@ internal sealed record AgentConfigText(ClusterDescription Cluster, string Datace
     /// <summary>Formats a host's <c>agent.hcl</c>. It never lets a server form a cluster; see <see cref="BootstrapText"/>.</summary>
     public string FormatAgent(NewHost host) =>
         FormatCommon(host) + (Cluster.UsesDynamicUpdates ? DynamicUpdates : "") + (UsesNewestApi ? FormatApiVersion() : "")
-        + (host.IsServer ? FormatServer(host) : Cluster.ServesStaleDns ? StaleDns : "")
+        + (host.IsServer ? FormatServer(host) : Cluster.ServesStaleDns ? FormatStaleDns() : "")
         + (IsSecondary ? $"\nprimary_datacenter = \"{Cluster.Primary.Name}\"\n" : "")
         + (host.IsServer && Cluster.Datacenters.Count > 1 ? $"retry_join_wan = {FormatAddresses(Cluster.GetWanPeers(Datacenter))}\n" : "");
 
@@ -114,8 +111,8 @@ internal sealed record AgentConfigText(ClusterDescription Cluster, string Datace
         }
 
         telemetry {
-          prometheus_retention_time = "60s"
-          disable_hostname          = true
+          prometheus_retention_time = {{Preset.Format("telemetry.prometheus_retention_time")}}
+          disable_hostname          = {{Preset.Format("telemetry.disable_hostname")}}
         }
 
         """;
@@ -131,7 +128,14 @@ internal sealed record AgentConfigText(ClusterDescription Cluster, string Datace
     private static string FormatApiVersion() => $"""
 
         # The Consul version to behave as where versions conflict. Programs written for Consul 1.10 may need "{ApiVersion.V110}".
-        api_version = "{ApiVersion.V121}"
+        api_version = {Preset.Format("api_version")}
+
+        """;
+
+    private static string FormatStaleDns() => $$"""
+
+        # While no server is available, DNS serves its last results up to this age.
+        dns_config { stale_if_error = {{Preset.Format("dns_config.stale_if_error")}} }
 
         """;
 
@@ -139,12 +143,12 @@ internal sealed record AgentConfigText(ClusterDescription Cluster, string Datace
 
         server = true{{(host.IsVoter ? "" : "\nread_replica = true")}}
         ui_config {
-          enabled = true
+          enabled = {{Preset.Format("ui_config.enabled")}}
         }
 
         # Detects a failed leader in about a second. Raise the value if slow hosts cause needless elections.
         performance {
-          raft_multiplier = 1
+          raft_multiplier = {{Preset.Format("performance.raft_multiplier")}}
         }
 
         """ + (host.IsVoter && Cluster.Get(Datacenter).SchedulesSnapshots ? FormatSnapshotSchedule(host) : "");
@@ -153,9 +157,9 @@ internal sealed record AgentConfigText(ClusterDescription Cluster, string Datace
 
         # Copy these snapshots off the host regularly.
         snapshot_schedule {
-          path     = {{GoText.Quote($"{GetDataDirectory(host)}/backups")}}
-          interval = "1h"
-          retain   = 24
+          path     = {{GoText.Quote(Preset.GetSnapshotPath(GetDataDirectory(host)))}}
+          interval = {{Preset.Format("snapshot_schedule.interval")}}
+          retain   = {{Preset.Format("snapshot_schedule.retain")}}
         }
 
         """;

@@ -9,8 +9,8 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Config.Build;
 
 /// <summary>
-/// Typed access to the merged configuration. An unset key reads as its default from the key table. Malformed values are recorded as
-/// errors instead of thrown, so that all errors are reported together.
+/// Typed access to the merged configuration. An unset key reads as its default from the preset or the key table. Malformed values are
+/// recorded as errors instead of thrown, so that all errors are reported together.
 /// </summary>
 internal sealed class ConfigReader(ConfigObject merged, ConfigEnvironment environment, bool devMode)
 {
@@ -27,6 +27,8 @@ internal sealed class ConfigReader(ConfigObject merged, ConfigEnvironment enviro
     /// <summary>A view that ignores defaults: an unset key reads as empty, zero or false. It shares the errors and warnings.</summary>
     public ConfigReader Explicit =>
         new(merged, environment, devMode) { Errors = Errors, Warnings = Warnings, IgnoredKeys = IgnoredKeys, IgnoresDefaults = true };
+
+    public bool IsDevMode => devMode;
 
     private bool IgnoresDefaults { get; init; }
 
@@ -147,7 +149,7 @@ internal sealed class ConfigReader(ConfigObject merged, ConfigEnvironment enviro
     {
         ConfigKey key = SchemaNode.Root.KeyAt(path);
         // Read the role only for keys that depend on it, because the "server" key has a default too.
-        return key.GetDefault(devMode, server: key.ServerDefault is not null && Flag("server"));
+        return Preset.Find(path, this) ?? key.GetDefault(devMode, server: key.ServerDefault is not null && Flag("server"));
     }
 
     private object? Raw(string path)

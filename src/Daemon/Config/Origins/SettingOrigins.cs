@@ -21,7 +21,10 @@ internal static class SettingOrigins
         ILookup<string, SourcedValue> candidates = layers.SelectMany(FindCandidates)
             .ToLookup(static each => each.Key, static each => each.Value);
         List<EffectiveSetting> settings = [];
-        foreach (IGrouping<string, Leaf> leaves in Flatten(merged).GroupBy(static leaf => leaf.Key))
+        Leaf[] set = [.. Flatten(merged)];
+        IEnumerable<Leaf> preset = layers.Where(static layer => layer.Kind == ConfigLayerKind.Preset)
+            .SelectMany(static layer => Flatten(layer.Values)).ExceptBy(set.Select(static leaf => leaf.Key), static leaf => leaf.Key);
+        foreach (IGrouping<string, Leaf> leaves in set.Concat(preset).GroupBy(static leaf => leaf.Key))
         {
             List<SourcedValue> values = [.. candidates[leaves.Key]];
             Leaf effective = leaves.MinBy(static leaf => leaf.Node.Key.LegacyOf is not null)!;
@@ -56,7 +59,7 @@ internal static class SettingOrigins
         foreach ((string key, SourcedValue winner, IReadOnlyList<SourcedValue> overridden) in Trace(next))
         {
             if (winner.Kind is ConfigLayerKind.File or ConfigLayerKind.Servers) continue;
-            foreach (SourcedValue value in overridden.Where(value => !value.HasSameValue(winner)))
+            foreach (SourcedValue value in overridden.Where(value => value.Kind != ConfigLayerKind.Preset && !value.HasSameValue(winner)))
             {
                 before ??= startup.Layers.SelectMany(FindCandidates).ToLookup(static each => each.Key, static each => each.Value);
                 if (!before[key].Any(old => old.Origin == value.Origin && old.HasSameValue(value)))

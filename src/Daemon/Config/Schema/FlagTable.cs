@@ -54,6 +54,9 @@ internal static class FlagTable
         new("node-meta", "node_meta", "Stores this `key:value` with the node in the catalog. Repeat it for several pairs."),
         new("non-voting-server", "read_replica", "An older name for -read-replica."),
         new("pid-file", "pid_file", "Writes the process ID to this file, and removes the file on exit."),
+        new("preset", "preset",
+            "With recommended, uses the defaults that init chooses for the API version, failover, backups, DNS, metrics and the web UI. "
+            + "It secures nothing."),
         new("primary-gateway", "primary_gateways",
             "Is only validated, because WAN federation through mesh gateways is not supported. Use -retry-join-wan."),
         new("protocol", "protocol", "Is only validated, for compatibility."),

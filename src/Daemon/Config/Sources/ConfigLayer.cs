@@ -2,6 +2,9 @@ namespace Consul.Fast.Daemon.Config.Sources;
 
 internal enum ConfigLayerKind
 {
+    /// <summary>The defaults of a preset. They are reported like a source, but not merged.</summary>
+    Preset,
+
     /// <summary>The settings from <c>auto_config</c>.</summary>
     Servers,
     File,
