@@ -80,7 +80,7 @@ public sealed class TokenStoreTests : IDisposable
     [InlineData("old", "", "", 1)]
     [InlineData("old", "old", "old", 1)]
     [InlineData("", "set", "set", 0)]
-    public void Reload_retains_a_token_from_the_API_only_if_no_configuration_has_one(string before, string after, string expected, int warnings)
+    public void Reload_retains_an_API_token_only_if_none_is_configured(string before, string after, string expected, int warnings)
     {
         TokenStore tokens = Start(new AclTokens { Dns = before }, keeps: false);
         Assert.Null(tokens.Set(Kind("dns"), "set"));
