@@ -21,7 +21,7 @@ public sealed class AccessTests(Stage stage, GuardedStage guarded) : IClassFixtu
         tab.Expected = "Failed to load resource";
         await tab.Click("Create");
         // The server's validation error is shown in the form.
-        await tab.Sees("Failed to parse ACL rules: At 1:");
+        await tab.Sees("Line 1: key 'key_prefix' expected");
         await tab.Type("Rules", Rules);
         await tab.Click("Create");
         await tab.Sees("Not in use.");

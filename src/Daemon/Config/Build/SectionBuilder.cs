@@ -120,6 +120,7 @@ internal sealed class SectionBuilder(ConfigReader reader, ConfigEnvironment envi
             Retain = reader.Int("snapshot_schedule.retain"),
             RetainTime = reader.Duration("snapshot_schedule.retain_time"),
         };
+        if (schedule.Interval == TimeSpan.Zero) return new SnapshotScheduleConfig();
         if (reader.Has("snapshot_schedule") && schedule.Path.Length == 0)
             throw new ConfigException("snapshot_schedule.path cannot be empty: set it to the snapshot directory");
         if (schedule.Interval < TimeSpan.FromSeconds(1)) throw new ConfigException("snapshot_schedule.interval must be at least 1s");

@@ -36,8 +36,10 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
         _task = new BackgroundTask("snapshot schedule", server.Time, logger);
     }
 
+    public bool IsEnabled => _config.Path.Length > 0;
+
     /// <summary>The error from the last attempt. Empty if it succeeded or scheduled snapshots are disabled.</summary>
-    public string Failure => _config.Path.Length == 0 ? "" : _failure;
+    public string Failure => IsEnabled ? _failure : "";
 
     public void Start() => _task.StartOnThreadPool(RunAsync);
 
