@@ -98,18 +98,6 @@ internal sealed class StateLevelGate(
         }
     }
 
-    /// <summary>
-    /// Raises a new cluster to <c>initial_state_level</c>. Does nothing while a server or its cap holds the level back, and in a cluster
-    /// that has ever had an older server.
-    /// </summary>
-    /// <returns>Null on success, otherwise the error.</returns>
-    public async ValueTask<string?> RaiseNewClusterAsync(int level)
-    {
-        var feature = new StateFeature(level, "the features of initial_state_level");
-        return level <= Level || CheckOptional(feature) is not null ? null
-            : (await RaiseAsync(feature, RaiseCause.Write, isExpected: true)).Error;
-    }
-
     /// <summary>Adds a server to Raft with the given function, unless it could not apply the log or use the CA.</summary>
     /// <returns>Null on success, otherwise the error.</returns>
     public async ValueTask<string?> AdmitAsync(ServerTags server, Func<ValueTask<string?>> add)

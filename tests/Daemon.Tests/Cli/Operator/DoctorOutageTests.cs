@@ -70,7 +70,7 @@ public sealed class DoctorOutageTests
         using StubAgent agent =
             CreateAgent([.. Enumerable.Range(1, voters).Select(i => Voter($"s{i}").Replace("\"Version\"", fields, StringComparison.Ordinal))]);
         string report = (await agent.Run("doctor", "-only=versions")).Out;
-        Assert.Equal(namesLevel, report.Contains("operator raft raise-level 2`, or set initial_state_level", StringComparison.Ordinal));
+        Assert.Equal(namesLevel, report.Contains("operator raft raise-level 2`. No server can return", StringComparison.Ordinal));
         Assert.Equal(namesMultiplier, report.Contains("takes 5 to 10 s. With performance.raft_multiplier = 1", StringComparison.Ordinal));
         Assert.EndsWith("OK        versions", report.TrimEnd(), StringComparison.Ordinal);
     }
