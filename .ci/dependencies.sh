@@ -124,11 +124,10 @@ install_release() (
     mv -T "$staging/build" "$3/$1" || [ -d "$3/$1" ]
 )
 
-# build_releases COMMIT...: creates artifacts/releases/COMMIT/consul-fast, for rolling upgrades.
-build_releases() {
+# Creates artifacts/releases/COMMIT/consul-fast, for rolling upgrades.
+build_newest_release() {
     local commit
-    for commit; do
-        git cat-file -e "$commit" 2>/dev/null || { echo "the git history lacks $commit: the rolling upgrades are skipped"; return 0; }
-        install_release "$commit" jit artifacts/releases || return 1
-    done
+    commit=$(awk '/^[^#]/ { commit = $1 } END { print commit }' .ci/releases.txt)
+    git cat-file -e "$commit" 2>/dev/null || { echo "the git history lacks $commit: the rolling upgrades are skipped"; return 0; }
+    install_release "$commit" jit artifacts/releases
 }

@@ -42,14 +42,12 @@ check_size() {
     done
 }
 
-# prepare_suites COMMIT...
 prepare_suites() {
-    install_peers && build_releases "$@"
+    install_peers && build_newest_release
 }
 
-# prepare_release_suites COMMIT...
 prepare_release_suites() {
-    install_programs && prepare_suites "$@"
+    install_programs && prepare_suites
 }
 
 test_systemd() {

@@ -5,7 +5,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Interop.Tests;
 
-/// <summary>Follows the manual's rollbacks to earlier releases.</summary>
+/// <summary>Follows the manual's rollback to the previous release.</summary>
 public sealed class RollbackTests : IDisposable
 {
     private readonly string _folder = Leftovers.NewFolder("rollback");
@@ -28,17 +28,17 @@ public sealed class RollbackTests : IDisposable
     /// Whether the earlier release runs <c>init rebuild</c>, as the manual says. The other case fails if that command writes a new setting.
     /// </param>
     [PeerTheory(EarlierVersion.Name)]
-    [InlineData(UpgradeTests.NewestRelease, UpgradeTests.NewestLevel, true, true)]
-    [InlineData(UpgradeTests.NewestRelease, UpgradeTests.NewestLevel, false, true)]
-    public async Task Rebuild_returns_to_the_previous_release(string release, int level, bool usesEarlierInit, bool hasPeering)
+    [InlineData(UpgradeTests.NewestRelease, UpgradeTests.NewestLevel, true)]
+    [InlineData(UpgradeTests.NewestRelease, UpgradeTests.NewestLevel, false)]
+    public async Task Rebuild_returns_to_the_previous_release(string release, int level, bool usesEarlierInit)
     {
         string earlier = EarlierVersion.GetProgram(release);
         await RunWithAsync(earlier, "init", $"-server=s1={_address}");
-        Install("");
+        Install("s1");
         await StartAsync(ProgramFile.FullPath, "kv", "put", "color", "blue");
         await RunAsync("operator", "raft", "raise-level", $"{StateFeature.SupportedLevel}");
         await RunAsync("init", "add", $"-client=c1={Loopback.PrivateAddress()}");
-        if (hasPeering) await RetryAsync("peering", "generate-token", "-name=partner");
+        await RetryAsync("peering", "generate-token", "-name=partner");
         await RunAsync("snapshot", "save", $"-level={level}", "rollback.snap");
         Dispose();
 
@@ -48,74 +48,23 @@ public sealed class RollbackTests : IDisposable
         foreach (string host in (string[])["s1", "c1"]) await RunWithAsync(earlier, "validate", $"cluster/hosts/{host}");
         await RunWithAsync(init, "init", "rebuild", $"-server=s2={_address}", "rollback.snap");
         Directory.Delete(Installed, recursive: true);
-        Install("", "s2");
+        Install("s2");
         Assert.Equal("blue\n", await StartAsync(earlier, "kv", "get", "color"));
         await RunWithAsync(init, "init", "sync", "-restored");
-        if (!hasPeering) return;
         Assert.Contains("partner", await RetryAsync("peering", "list"), StringComparison.Ordinal);
         Assert.False(_output!.Contains("peerings are paused"));
     }
 
-    [PeerTheory(EarlierVersion.Name)]
-    [Trait("Suite", "Release")]
-    [InlineData("318918bd", 3, true, true)]
-    [InlineData("318918bd", 3, false, false)]
-    [InlineData("c8cdda15", 4, true, true)]
-    [InlineData("c8cdda15", 4, false, true)]
-    [InlineData("76ed4ae1", 5, true, true)]
-    [InlineData("76ed4ae1", 5, false, true)]
-    public Task Rebuild_returns_to_an_older_release(string release, int level, bool usesEarlierInit, bool hasPeering) =>
-        Rebuild_returns_to_the_previous_release(release, level, usesEarlierInit, hasPeering);
-
-    /// <summary>This release neither renews certificates nor expands the path of <c>restore</c>.</summary>
-    [PeerTheory(EarlierVersion.Name)]
-    [Trait("Suite", "Release")]
-    [InlineData("f12deffd")]
-    public async Task Earlier_release_runs_after_a_CA_rotation_and_after_a_rebuild(string release)
-    {
-        await RunAsync("init", $"-server=s1={_address}");
-        Install("");
-        Edit("bootstrap.hcl", static text => text.Replace("initial_state_level = ", "max_state_level = 2\ninitial_state_level = 2 # ", StringComparison.Ordinal));
-        await StartAsync(ProgramFile.FullPath, "kv", "put", "color", "blue");
-        await RunAsync("init", "rotate-ca");
-        await RunAsync("snapshot", "save", "-level=2", "backup.snap");
-        Dispose();
-
-        File.Delete(Path.Combine(Installed, "bootstrap.hcl"));
-        await RunAsync("init", "renew");
-        Install("tls");
-        RemoveNewerSettings();
-        Assert.Equal("blue\n", await StartAsync(EarlierVersion.GetProgram(release), "kv", "get", "color"));
-        Dispose();
-
-        Directory.Delete(Installed, recursive: true);
-        await RunAsync("init", "rebuild", $"-server=s1={_address}", "backup.snap");
-        Install("");
-        RemoveNewerSettings();
-        Edit("bootstrap.hcl", text => text.Replace("${config_dir}", Installed, StringComparison.Ordinal));
-        Assert.Equal("blue\n", await StartAsync(EarlierVersion.GetProgram(release), "kv", "get", "color"));
-    }
-
-    private void Install(string part, string host = "s1")
+    private void Install(string host)
     {
         string source = Path.Combine(_folder, "cluster/hosts", host);
-        foreach (string file in Directory.GetFiles(Path.Combine(source, part), "*", SearchOption.AllDirectories))
+        foreach (string file in Directory.GetFiles(source, "*", SearchOption.AllDirectories))
         {
             string target = Path.Combine(Installed, Path.GetRelativePath(source, file));
             Directory.CreateDirectory(Path.GetDirectoryName(target)!);
             File.Copy(file, target, overwrite: true);
         }
     }
-
-    private void RemoveNewerSettings()
-    {
-        File.Delete(Path.Combine(Installed, "auto-renew.hcl"));
-        Edit("agent.hcl", static text => text.Replace("restrict_escape_hatches", "# ", StringComparison.Ordinal));
-        Edit("agent.hcl", static text => text.Replace("xds {", "# ", StringComparison.Ordinal));
-    }
-
-    private void Edit(string file, Func<string, string> change) =>
-        File.WriteAllText(Path.Combine(Installed, file), change(File.ReadAllText(Path.Combine(Installed, file))));
 
     /// <summary>Starts the agent, and returns the output of a command once it succeeds.</summary>
     private Task<string> StartAsync(string program, params string[] command)

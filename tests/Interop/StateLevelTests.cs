@@ -3,15 +3,11 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Interop.Tests;
 
-/// <summary>Content of state level 1 stays out of a cluster with an old server, and an old server stays out of a cluster with it.</summary>
+/// <summary>Content of state level 1 stays out of a cluster with a Consul server, which stays out of a cluster with such content.</summary>
 public sealed class StateLevelTests
 {
     private const string Entry = """{"Kind":"service-defaults","Name":"web","MaxInboundConnections":5}""";
     private const string Located = """{"Node":"external","Address":"192.0.2.1","Locality":{"Region":"eu"}}""";
-    private const string Config = """
-        {"gossip_lan":{"gossip_interval":"20ms","probe_interval":"200ms","probe_timeout":"100ms","suspicion_mult":2},
-        "performance":{"raft_multiplier":1},"retry_interval":"200ms","autopilot":{"server_stabilization_time":"1s","cleanup_dead_servers":false}}
-        """;
 
     private static readonly TimeSpan s_deadline = TimeSpan.FromSeconds(60);
 
@@ -58,44 +54,6 @@ public sealed class StateLevelTests
         (await first.Api.Get("/v1/kv/k?stale")).Expect(404);
     }
 
-    [PeerFact(EarlierVersion.Name)]
-    [Trait("Suite", "Release")]
-    public async Task Released_server_holds_the_level_back_and_cannot_return_after_the_raise()
-    {
-        string release = EarlierVersion.GetProgram("35de41bc");
-        using Agent first = Launch(ProgramFile.FullPath, "first", join: null);
-        using Agent second = Launch(ProgramFile.FullPath, "second", first);
-        using Agent old = Launch(release, "old", first);
-        foreach (Agent server in new[] { first, second, old })
-        {
-            await Until.True(server.Api.HasLeader, $"{server.Name} has a leader", s_deadline);
-            await WaitUntilAppliedAsync(server.Api, 1);
-        }
-
-        await AssertHeldBackAsync([first.Api, second.Api], old.Api, "old (");
-
-        await RestartAsync(old, ProgramFile.FullPath);
-        await old.WaitForLeader();
-        await RaiseAsync(first.Api);
-        await WaitUntilAppliedAsync(old.Api, (await first.Api.Get("/v1/config/service-defaults/web")).Expect(200).Index);
-
-        await RestartAsync(old, release);
-        Assert.NotEqual(0, await old.WaitForExit(s_deadline));
-        Assert.Contains("written by a newer version", old.Output.Text, StringComparison.Ordinal);
-
-        // The server is still in the Raft configuration, so only the greeting keeps it out.
-        Directory.Delete(Path.Combine(old.DataDir, "raft"), recursive: true);
-        old.Start();
-        await Until.True(() => old.Output.Contains("Consul agent running!"), deadline: s_deadline);
-        await Until.True(
-            () => (first.Output.Text + second.Output.Text).Contains("the peer supports only level 0", StringComparison.Ordinal),
-            "the leader rejects the old server",
-            s_deadline);
-        await Until.True(async () => (await first.Api.Put("/v1/kv/after", "1")).Status == 200, "the others continue", s_deadline);
-        Assert.NotEqual(200, (await old.Api.Get("/v1/config/service-defaults/web?stale")).Status);
-        await Until.True(async () => (await first.Run("doctor")).Out.Contains("kept out of Raft", StringComparison.Ordinal), "doctor says why");
-    }
-
     private static async Task AssertHeldBackAsync(Api[] current, Api old, string named)
     {
         foreach (Api api in current)
@@ -137,26 +95,4 @@ public sealed class StateLevelTests
             && ulong.Parse(raft.GetProperty("applied_index").GetString()!, CultureInfo.InvariantCulture) >= index,
         $"index {index} is applied",
         s_deadline);
-
-    private static async Task RestartAsync(Agent server, string program)
-    {
-        await server.KillAsync();
-        server.Program = program;
-        server.Start();
-    }
-
-    private static Agent Launch(string program, string name, Agent? join)
-    {
-        string data = Path.Combine(Leftovers.NewFolder(name), "data");
-        string[] joining = join is null ? [] : [$"-retry-join={join.LanAddress}"];
-        return Agent.Launch(new AgentOptions
-        {
-            Program = program,
-            NodeName = name,
-            Server = false,
-            DataDir = data,
-            Config = Config,
-            Flags = ["-server", "-bootstrap-expect=3", $"-node={name}", "-bind=127.0.0.1", "-client=127.0.0.1", $"-data-dir={data}", .. joining],
-        });
-    }
 }

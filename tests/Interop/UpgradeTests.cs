@@ -5,7 +5,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Interop.Tests;
 
-/// <summary>Performs a rolling upgrade from an earlier version while clients write.</summary>
+/// <summary>Performs a rolling upgrade from the previous release while clients write.</summary>
 public sealed class UpgradeTests
 {
     /// <summary>The last commit in <c>.ci/releases.txt</c>.</summary>
@@ -22,20 +22,6 @@ public sealed class UpgradeTests
     private static readonly TimeSpan s_deadline = TimeSpan.FromSeconds(60);
 
     [PeerTheory(EarlierVersion.Name)]
-    [Trait("Suite", "Release")]
-    [InlineData("f527340", 0)]
-    [InlineData("35de41bc", 0)]
-    [InlineData("f12deffd", 0)]
-    [InlineData("f12deffd", 1)]
-    [InlineData("f12deffd", 2)]
-    [InlineData("318918bd", 3)]
-    [InlineData("c8cdda15", 4)]
-    [InlineData("76ed4ae1", 5)]
-    [InlineData("caab3c41", 5)]
-    public Task Older_releases_upgrade_in_the_same_way(string release, int level) =>
-        Rolling_upgrade_loses_no_acknowledged_writes_and_can_be_rolled_back(release, level);
-
-    [PeerTheory(EarlierVersion.Name)]
     [InlineData(NewestRelease, NewestLevel)]
     public async Task Rolling_upgrade_loses_no_acknowledged_writes_and_can_be_rolled_back(string release, int level)
     {
@@ -46,9 +32,9 @@ public sealed class UpgradeTests
             for (int n = 1; n <= 3; n++) servers.Add(Launch(release, $"s{n}", servers.FirstOrDefault()));
             await HealthyAsync(servers);
             Dictionary<string, string> ids = await IdsAsync(servers[0]);
-            if (level > 0) (await servers[0].Api.Put($"/v1/operator/raft/state-level?level={level}")).Expect(200);
+            (await servers[0].Api.Put($"/v1/operator/raft/state-level?level={level}")).Expect(200);
             var written = new ConcurrentDictionary<string, string>();
-            Task[] writers = [.. servers.Select((server, i) => WriteAsync(server, $"writer/{i}", level, written, stop.Token))];
+            Task[] writers = [.. servers.Select((server, i) => WriteAsync(server, $"writer/{i}", written, stop.Token))];
             foreach (Agent server in servers) await ReplaceAsync(server, ProgramFile.FullPath, servers, written);
             Assert.All(servers, static server => Assert.Contains("Consul.Fast", server.Output.Text, StringComparison.Ordinal));
             Assert.Equal(level, await ReadLevelAsync(servers[0]));
@@ -146,18 +132,17 @@ public sealed class UpgradeTests
             .ToDictionary(static each => each.GetProperty("Node").GetString()!, static each => each.GetProperty("ID").GetString()!);
 
     /// <summary>Writes new keys and records the acknowledged ones. Failures are ignored, since clients are expected to retry.</summary>
-    /// <remarks>From level 2, the keys have a TTL, and each write is sent twice with one idempotency key.</remarks>
-    private static async Task WriteAsync(
-        Agent server, string prefix, int level, ConcurrentDictionary<string, string> written, CancellationToken stop)
+    /// <remarks>The keys have a TTL, and each write is sent twice with one idempotency key.</remarks>
+    private static async Task WriteAsync(Agent server, string prefix, ConcurrentDictionary<string, string> written, CancellationToken stop)
     {
         for (int number = 0; !stop.IsCancellationRequested; number++)
         {
             string key = $"{prefix}/{number.ToString(CultureInfo.InvariantCulture)}";
             try
             {
-                if ((await PutAsync(server, key, level)).Status != 200) continue;
+                if ((await PutAsync(server, key)).Status != 200) continue;
                 written[key] = key;
-                if (level >= 2 && await PutAsync(server, key, level) is { Status: 200 } retry) Assert.Equal("true", retry.Text);
+                if (await PutAsync(server, key) is { Status: 200 } retry) Assert.Equal("true", retry.Text);
             }
             catch (HttpRequestException)
             {
@@ -166,9 +151,8 @@ public sealed class UpgradeTests
         }
     }
 
-    private static async Task<AgentResponse> PutAsync(Agent server, string key, int level)
+    private static async Task<AgentResponse> PutAsync(Agent server, string key)
     {
-        if (level < 2) return await server.Api.Put($"/v1/kv/{key}", key);
         using var content = new StringContent(key);
         content.Headers.Add("Idempotency-Key", key);
         return await server.Api.Send(HttpMethod.Put, $"/v1/kv/{key}?cas=0&ttl=1h", content);

@@ -11,7 +11,8 @@ namespace Consul.Fast.Daemon.Rpc.Messages;
 [ConsulStruct]
 public sealed record ReadIndex(ulong Term, ulong Index, string AclSettings)
 {
-    /// <summary>Servers of different releases compare this text, so its fields must not change.</summary>
+    /// <summary>Servers of different releases compare this text, and a follower forwards its reads while it differs.</summary>
+    /// <remarks><c>mesh_read</c> remains only for the rolling upgrade from 0.5.0.</remarks>
     internal static string FormatAclSettings(AgentConfig config) => config.Acl.Enabled
         ? $"default_policy={config.Acl.DefaultPolicy},down_policy={config.Acl.DownPolicy},"
             + $"enable_key_list_policy={config.Acl.EnableKeyListPolicy},mesh_read={config.ApiVersion == ApiVersion.V121}"
