@@ -16,9 +16,6 @@ public sealed record KvReplicationLink
     public string Prefix { get; init; } = "";
 
     public IReadOnlyList<string> Excludes { get; init; } = [];
-
-    /// <summary>Whether the rule belongs to an earlier release, which does not report <see cref="Excludes"/>.</summary>
-    public bool MayExclude { get; init; }
 }
 
 /// <summary>Requests the replication rules through which keys arrive under a prefix. <c>MaxQueryTime</c> limits the search.</summary>
@@ -40,7 +37,4 @@ public sealed record KvUpstream
 
     /// <summary>Whether a datacenter upstream could not be queried, so that rules may be missing.</summary>
     public bool IsIncomplete { get; init; }
-
-    /// <summary>Whether a datacenter upstream runs an earlier release, which reports its rules in part or not at all.</summary>
-    public bool HasOldRelease { get; init; }
 }

@@ -2,7 +2,6 @@ using System.Text;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Rpc.Messages;
-using Consul.Fast.Daemon.Server.Replication.Core;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
@@ -104,18 +103,6 @@ internal sealed class KvDestination(KvReplicationRule rule, StateStore store, Co
         _ownCommits.Clear();
         return isComplete;
     }
-
-    /// <summary>Returns a source key that has gone round a cycle of nested prefixes many times, or null.</summary>
-    public byte[]? FindRunawayKey(KvChangeSet changes) => changes.Entries
-        .Concat(changes.Commits.SelectMany(static commit => commit.Changes).Select(static change => change.Entry).OfType<DirEntry>()
-            .Select(static entry => new KvRow(entry)))
-        .Where(IsRunaway).Select(static row => row.GetKeyArray()).FirstOrDefault();
-
-    /// <summary>Such a key repeats a folder, and is a copy of the local key that has one repetition fewer.</summary>
-    private bool IsRunaway(KvRow source) =>
-        source.Key.Count((byte)'/') >= KvCycles.RepetitionsMin && MapKey(source.Key) is var key && !IsExcluded(key)
-        && KvCycles.RemoveRepetition(key) is { } shorter
-        && store.Current.KvGet(shorter, watches: null) is { } local && IsCopy(local, source);
 
     private static IEnumerable<List<TxnOp>> Pack(IEnumerable<List<TxnOp>> groups)
     {

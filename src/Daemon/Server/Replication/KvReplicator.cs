@@ -77,7 +77,7 @@ internal sealed class KvReplicator(
     /// <summary>The shortest time between two listings that repair local writes.</summary>
     public TimeSpan RepairIntervalMin { get; init; } = TimeSpan.FromSeconds(1);
 
-    public KvCycleWatch Cycles { get; } = new(rule, tracer, server.Time, logger);
+    public KvCycleWatch Cycles { get; } = new(rule, tracer, server.Time);
 
     public KvReplicationStatus Status => Volatile.Read(ref _behindSince) is not UpToDate and long since
         ? _status with { LagSeconds = Math.Round(server.Time.GetElapsedTime(since).TotalSeconds, 3) } : _status;
@@ -131,7 +131,7 @@ internal sealed class KvReplicator(
         if (!changes.IsEmpty) FallBehind();
         if (await ReadLineageAsync(leading) is { } unconfirmed) return unconfirmed;
         if (_lineage != lineage) return null;
-        if ((Cycles.Error ?? FindRunaway(changes)) is { } cycle) return await StopAsync(cycle);
+        if (Cycles.Error is { } cycle) return await StopAsync(cycle);
         if (await (changes.Resync ? ReconcileAsync(changes, leading) : ApplyAsync(changes.Commits, leading)) is { } error)
         {
             // Later commits may delete the keys that do not fit. A listing skips to that state.
@@ -143,12 +143,6 @@ internal sealed class KvReplicator(
         Advance(changes);
         return null;
     }
-
-    /// <summary>Recognizes a cycle by its keys where a datacenter upstream is too old to report its rules.</summary>
-    private string? FindRunaway(KvChangeSet changes) => Cycles.HasOldUpstream && _destination.FindRunawayKey(changes) is { } key
-        ? $"a replication cycle keeps nesting keys, such as {GoText.Quote(Encoding.UTF8.GetString(key))}; "
-            + "remove the rule that replicates them back, then delete them in the source"
-        : null;
 
     /// <summary>Both sides accept writes during a cycle, so the mark is cleared, and keys that exist only here will be retained.</summary>
     private async ValueTask<string> StopAsync(string cycle)

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
@@ -23,12 +22,6 @@ internal sealed class KvUpstreamTracer(
     private const double TimeShare = 0.7;
 
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
-
-    /// <summary>An earlier release logs an error for each unknown RPC, so it is only checked for an upgrade at this interval.</summary>
-    private static readonly TimeSpan s_upgradeCheckInterval = TimeSpan.FromMinutes(1);
-
-    /// <summary>When each datacenter last rejected <see cref="KvReplicationMethods.Upstream"/> as unknown.</summary>
-    private readonly ConcurrentDictionary<string, long> _foundOldAt = new();
 
     private string Datacenter => server.Config.Node.Datacenter;
 
@@ -79,69 +72,17 @@ internal sealed class KvUpstreamTracer(
     /// <returns>The error, or null.</returns>
     private async Task<string?> QuerySourceAsync(Search search, KvReplicationLink link, string token)
     {
-        if (_foundOldAt.TryGetValue(link.SourceDatacenter, out long since) && server.Time.GetElapsedTime(since) < s_upgradeCheckInterval)
-            return await QueryOldSourceAsync(search, link, token);
-        var request = new KvUpstreamRequest { Prefix = link.Prefix, Known = search.Found.Links, Token = token };
-        RpcResult<KvUpstream> result = await CallAsync(search, KvReplicationMethods.Upstream, request, link.SourceDatacenter);
-        if (result.Error is { } error)
-        {
-            if (!RpcErrors.IsUnknownMethod(error)) return error;
-            _foundOldAt[link.SourceDatacenter] = server.Time.GetTimestamp();
-            return await QueryOldSourceAsync(search, link, token);
-        }
-
-        search.Found = result.Value with
-        {
-            IsIncomplete = search.Found.IsIncomplete || result.Value.IsIncomplete,
-            HasOldRelease = search.Found.HasOldRelease || result.Value.HasOldRelease,
-        };
-        return null;
-    }
-
-    /// <summary>An earlier release shows its rules only in its status, which needs <c>operator:read</c>. Consul has no rules.</summary>
-    private async Task<string?> QueryOldSourceAsync(Search search, KvReplicationLink link, string token)
-    {
-        search.Found = search.Found with { HasOldRelease = true };
-        foreach (string candidate in new[] { token, replicationToken() }.Distinct())
-        {
-            RpcResult<IReadOnlyList<KvReplicationStatus>> result =
-                await CallAsync(search, KvReplicationMethods.Status, new DcSpecificRequest { Token = candidate }, link.SourceDatacenter);
-            if (result.Error is { } error)
-            {
-                if (RpcErrors.IsAclDenied(error) || RpcErrors.IsUnknownMethod(error)) continue;
-                return error;
-            }
-
-            foreach (KvReplicationStatus status in result.Value)
-            {
-                var upstream = new KvReplicationLink
-                {
-                    Datacenter = link.SourceDatacenter,
-                    DestinationPrefix = status.DestinationPrefix,
-                    SourceDatacenter = status.SourceDatacenter,
-                    Prefix = status.Prefix,
-                    MayExclude = true,
-                };
-                await FollowAsync(search, link.Prefix, upstream, candidate);
-            }
-
-            break;
-        }
-
-        return null;
-    }
-
-    private async ValueTask<RpcResult<TReply>> CallAsync<TRequest, TReply>(
-        Search search, ServiceMethod<TRequest, TReply> method, TRequest request, string datacenter)
-        where TRequest : QueryRequest
-    {
         TimeSpan left = search.Limit - server.Time.GetElapsedTime(search.StartedAt);
-        if (left <= TimeSpan.Zero) return RpcResult<TReply>.Fail(TimedOut);
+        if (left <= TimeSpan.Zero) return TimedOut;
         using var limit = new CancellationTokenSource(left, server.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(search.Cancellation, limit.Token);
-        (request.Datacenter, request.MaxQueryTime, request.Cancellation) = (datacenter, left * TimeShare, either.Token);
-        RpcResult<TReply> result = await others.CallAsync(method, request, datacenter);
-        return result.Error is not null && limit.IsCancellationRequested ? RpcResult<TReply>.Fail(TimedOut) : result;
+        var request = new KvUpstreamRequest { Prefix = link.Prefix, Known = search.Found.Links, Token = token };
+        (request.Datacenter, request.MaxQueryTime, request.Cancellation) = (link.SourceDatacenter, left * TimeShare, either.Token);
+        RpcResult<KvUpstream> result = await others.CallAsync(KvReplicationMethods.Upstream, request, link.SourceDatacenter);
+        // Consul lacks the method, and has no rules.
+        if (result.Error is { } error) return limit.IsCancellationRequested ? TimedOut : RpcErrors.IsUnknownMethod(error) ? null : error;
+        search.Found = result.Value with { IsIncomplete = search.Found.IsIncomplete || result.Value.IsIncomplete };
+        return null;
     }
 
     private sealed record Search(long StartedAt, TimeSpan Limit, CancellationToken Cancellation)

@@ -1,4 +1,3 @@
-using Consul.Fast.Daemon.Server.Replication.Core;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Replication;
@@ -29,10 +28,6 @@ internal static partial class ReplicationLog
     [LoggerMessage(5587, LogLevel.Warning,
         "KV replication reverts local writes to replicated keys; write to the source instead: prefix={Prefix} source={Source} key={Key}")]
     public static partial void LocalWrite(ILogger logger, string prefix, string source, string key);
-
-    [LoggerMessage(5588, LogLevel.Warning,
-        "KV replication has a cycle unless an earlier release excludes its keys; check the rules: prefix={Prefix} rules=\"{Rules}\"")]
-    public static partial void PossibleCycle(ILogger logger, string prefix, KvCycle rules);
 
     [LoggerMessage(5589, LogLevel.Information, "KV replication resumed, because its cycle is gone: prefix={Prefix}")]
     public static partial void CycleResolved(ILogger logger, string prefix);

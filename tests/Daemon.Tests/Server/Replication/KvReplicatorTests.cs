@@ -1,7 +1,6 @@
 using System.Text;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Server.Replication;
-using Consul.Fast.Daemon.Server.Replication.Core;
 using Consul.Fast.Daemon.Tests.Acl;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
@@ -102,22 +101,6 @@ public sealed class KvReplicatorTests : IAsyncLifetime
         Assert.Null(await destination.WriteAsync([[new TxnOp { Kv = new(KvsOp.Set, entry) }]], default));
         Assert.True(destination.TryFindLocalWrite(out key));
         Assert.Equal("dst/a"u8.ToArray(), key);
-    }
-
-    [Fact]
-    public async Task Keys_that_keep_nesting_stop_replication_from_a_source_that_hides_its_rules()
-    {
-        string folders = string.Concat(Enumerable.Repeat("x/", KvCycles.RepetitionsMin - 1));
-        await _fixture.PutAsync($"/v1/kv/src/{folders}k", "v");
-        await SyncAsync();
-        await _fixture.PutAsync($"/v1/kv/src/{folders}x/k", "v");
-        await _replicator.ReplicateAsync(default);
-        Assert.Equal((true, $"a b {folders}k"), (_replicator.Status.InCycle, Keys));
-
-        await _fixture.DeleteAsync("/v1/kv/src/x/x/?recurse");
-        await SyncAsync();
-        Assert.False(_replicator.Status.InCycle);
-        Expect($"a b {folders}k", retained: 1, KvReplicator.UnknownHistory);
     }
 
     [Fact]
