@@ -37,11 +37,8 @@ internal sealed record ServerTags
     /// <summary>The tag that holds <see cref="LastSeen"/>, in seconds since the Unix epoch.</summary>
     public const string LastSeenTag = "cf_seen";
 
-    /// <summary>The state level of the first release that has the Vault CA provider.</summary>
+    /// <summary>The state level that a change to the Vault CA provider needs.</summary>
     public const int VaultLevel = 3;
-
-    /// <summary>The state level of the first release that serves consul-dataplane.</summary>
-    private const int DataplaneLevel = 3;
 
     private const string SegmentPrefix = "sl_";
     private const string FeaturePrefix = "ft_";
@@ -85,7 +82,7 @@ internal sealed record ServerTags
     /// <summary>The cluster ID of the server's Raft log; empty if the server has none yet or does not advertise it.</summary>
     public string Cluster { get; init; } = "";
 
-    /// <summary>The highest state level that the server can apply; 0 for Consul and for releases without state levels.</summary>
+    /// <summary>The highest state level that the server can apply; 0 for Consul.</summary>
     public int Level { get; init; }
 
     /// <summary>The state level that the server's cluster has reached; 0 below level 2, which is not advertised.</summary>
@@ -94,12 +91,11 @@ internal sealed record ServerTags
     /// <summary>The server's <c>max_state_level</c>; null if it has none.</summary>
     public int? LevelCap { get; init; }
 
-    /// <summary>The Consul.Fast version; empty for Consul and for releases that do not advertise it.</summary>
+    /// <summary>The Consul.Fast version; empty for Consul.</summary>
     public string Product { get; init; } = "";
 
     /// <summary>The member name with its product and version, for error messages.</summary>
-    public string NameAndVersion => Product.Length > 0 ? $"{Name} (Consul.Fast {Product})"
-        : Cluster.Length > 0 ? $"{Name} (an earlier Consul.Fast)" : $"{Name} (Consul {Build})";
+    public string NameAndVersion => Product.Length > 0 ? $"{Name} (Consul.Fast {Product})" : $"{Name} (Consul {Build})";
 
     /// <summary>Whether the server is configured never to vote.</summary>
     public bool ReadReplica { get; init; }
@@ -108,10 +104,7 @@ internal sealed record ServerTags
     public bool HasGrpcPort { get; init; }
 
     /// <summary>Whether consul-dataplane can use the server.</summary>
-    public bool ServesDataplanes => HasGrpcPort && Level >= DataplaneLevel;
-
-    /// <summary>Whether the server could sign with the Vault CA provider as the leader. Every Consul version can.</summary>
-    public bool HasVaultProvider => !IsConsulFast || Level >= VaultLevel;
+    public bool ServesDataplanes => HasGrpcPort && IsConsulFast;
 
     /// <summary>Whether the server supports intentions as config entries.</summary>
     public bool KnowsIntentionEntries { get; init; }

@@ -42,7 +42,6 @@ public sealed class StateLevelGateTests : IAsyncLifetime
 
     [Theory]
     [InlineData("", "", "s2 (Consul 1.10.12)")]
-    [InlineData("cluster", "a", "s2 (an earlier Consul.Fast)")]
     [InlineData("consul_fast", "0.1.0", "s2 (Consul.Fast 0.1.0)")]
     [InlineData("build", "1.21.4:", "s2 (Consul 1.21.4)")]
     public async Task Write_is_rejected_while_a_server_is_too_old(string tag, string value, string named)
@@ -87,18 +86,6 @@ public sealed class StateLevelGateTests : IAsyncLifetime
             added++;
             return default;
         }
-    }
-
-    [Fact]
-    public async Task Cluster_that_has_Vault_from_Consul_admits_only_servers_that_can_use_it()
-    {
-        await _server.Commands.ProposeAsync(new CARequest { Op = CARequest.SetConfig, Configuration = new() { Provider = "vault" } });
-        ServerTags consul = Tags(TestMembers.ServerMember("s2"));
-        Assert.EndsWith("CA provider, Vault; upgrade it", await AdmitAsync(consul with { Level = 2 }), StringComparison.Ordinal);
-        Assert.Null(await AdmitAsync(consul with { Level = 3 }));
-        Assert.Null(await AdmitAsync(consul));
-
-        ValueTask<string?> AdmitAsync(ServerTags server) => _server.Levels.AdmitAsync(server, static () => default);
     }
 
     [Fact]

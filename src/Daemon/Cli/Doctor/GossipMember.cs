@@ -33,7 +33,7 @@ internal sealed class GossipMember(JsonElement item, bool isWan = false)
 
     public bool IsReadReplica => _member.IsReadReplica;
 
-    public bool IsConsulServer => IsServer && !_member.IsConsulFast && !HasCluster;
+    public bool IsConsulServer => IsServer && !_member.IsConsulFast;
 
     /// <summary>Whether the member is a Consul server that cannot share a Raft cluster with Consul.Fast.</summary>
     public bool IsNewerConsulServer =>

@@ -131,7 +131,7 @@ internal static class InterfaceSections
     {
         const string Block = "limits.request_limits";
         string mode = reader.Text($"{Block}.mode");
-        // Earlier releases accepted this misspelling and limited nothing.
+        // HashiCorp's Helm chart writes this misspelling.
         if (mode == "enforce") reader.Warnings.Add($"{Block}.mode: \"enforce\" only counts requests; use \"enforcing\" to reject them");
         return mode is "" or "disabled"
             ? null : new RequestLimits(mode == "enforcing", reader.Float($"{Block}.read_rate"), reader.Float($"{Block}.write_rate"));

@@ -22,7 +22,7 @@ internal sealed partial class CertificateAuthority
         CaHealth provider = active.Provider.Health;
         string? expiring = active.RootExpiry - context.Now > ExpiryKind.MeshRoot.Notice ? null
             : $"{ConnectCaMethods.RootName} expires at {active.RootExpiry:u}; rotate it";
-        string[] warnings = [.. new[] { provider.Warning, term.Error, DescribeOlderServers(), expiring }.OfType<string>()];
+        string[] warnings = [.. new[] { provider.Warning, term.Error, expiring }.OfType<string>()];
         return provider with
         {
             Error = ToLine(DescribeInvalidCertificate(active, term.Error) ?? AddIgnoredSettings(provider.Error ?? term.SigningError)),
@@ -57,18 +57,6 @@ internal sealed partial class CertificateAuthority
 
     private static string? ToLine(string? text) =>
         text is null ? null : string.Join(' ', text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
-
-    /// <summary>A cluster that came from Consul uses Vault at any state level, so a member may run an older version.</summary>
-    private string? DescribeOlderServers()
-    {
-        if (context.State.CaConfiguration(watches: null)?.Provider != CaProviders.Vault) return null;
-        string[] names =
-        [
-            .. context.Options.Servers().Where(static server => !server.HasVaultProvider)
-                .Select(static server => server.NameAndVersion).Order(StringComparer.Ordinal),
-        ];
-        return names.Length == 0 ? null : $"{string.Join(", ", names)} could not use the Vault provider as the leader; upgrade first";
-    }
 
     private async Task ReportAsync(CancellationToken leading)
     {

@@ -1,6 +1,5 @@
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Pki.Mesh;
-using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Server.Connect.Vault;
 using Consul.Fast.Daemon.Server.Forwarding;
 using Consul.Fast.Net.Transport;
@@ -40,9 +39,6 @@ internal sealed record ConnectOptions
 
     /// <summary>Returns the token used for signing requests to the primary datacenter.</summary>
     public Func<string> ReplicationToken { get; init; } = static () => "";
-
-    /// <summary>Returns the servers of this datacenter.</summary>
-    public Func<IEnumerable<ServerTags>> Servers { get; init; } = static () => [];
 
     /// <summary>Creates the transport of a Vault provider, which disposes it.</summary>
     public Func<VaultSettings, HttpMessageHandler> CreateVaultHandler { get; init; } =

@@ -27,7 +27,6 @@ internal sealed record ServerMesh(
         {
             Initial = InitialCaConfiguration.Create(config.Connect, config.ApiVersion),
             ReplicationToken = token,
-            Servers = () => server.Network.Servers.All,
             CreateVaultHandler = settings => VaultTransport.CreateHandler(settings, server.Agent.Network),
         };
         var connect = new ConnectContext(server, rpc.Commands, rpc.Others, options);

@@ -146,7 +146,7 @@ internal sealed class ClusterImport(ServerContext server) : IAsyncDisposable
         {
             if (!ServerTags.TryRead(member, out ServerTags tags) || tags.Id == Config.Node.Id) continue;
             bool isAlive = member.Status == MemberStatus.Alive && !Cluster.Known.IsSuperseded(tags.Cluster);
-            bool isConsul = !tags.IsConsulFast && tags.Cluster.Length == 0;
+            bool isConsul = !tags.IsConsulFast;
             var peer = new ImportPeer(tags.Id, tags.Name, isAlive, isConsul, tags.Import, tags.Cluster);
             yield return (tags, peer with { IsCompatibleConsul = isConsul && NewerConsul.Check(tags) is null });
         }

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Files;
-using Consul.Fast.Daemon.Pki.Mesh;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Storage.Commands;
@@ -98,7 +97,7 @@ internal sealed class StateLevelGate(
         }
     }
 
-    /// <summary>Adds a server to Raft with the given function, unless it could not apply the log or use the CA.</summary>
+    /// <summary>Adds a server to Raft with the given function, unless it could not apply the log.</summary>
     /// <returns>Null on success, otherwise the error.</returns>
     public async ValueTask<string?> AdmitAsync(ServerTags server, Func<ValueTask<string?>> add)
     {
@@ -106,12 +105,8 @@ internal sealed class StateLevelGate(
         try
         {
             int level = Level;
-            // A cluster that came from Consul uses Vault at any level.
-            bool usesVault = store.Current.CaConfiguration(watches: null)?.Provider == CaProviders.Vault;
-            string? reason = server.Level < level ? $"it cannot apply the cluster's state level {level}"
-                : usesVault && !server.HasVaultProvider ? "it cannot use the cluster's CA provider, Vault" : null;
-            return reason is null ? await StoreAsync(OlderServers.Read(store.Current).WithMembers([server.Level])) ?? await add()
-                : $"not adding {server.NameAndVersion} to Raft, because {reason}; upgrade it";
+            return server.Level >= level ? await StoreAsync(OlderServers.Read(store.Current).WithMembers([server.Level])) ?? await add()
+                : $"not adding {server.NameAndVersion} to Raft, because it cannot apply the cluster's state level {level}; upgrade it";
         }
         finally
         {

@@ -22,7 +22,6 @@ public sealed class VaultProviderTests : IAsyncLifetime
     /// <summary>Starts in the past, so that certificates from an advanced clock also verify in real time.</summary>
     private readonly FakeTimeProvider _time = new(DateTimeOffset.UtcNow.AddHours(-1));
     private readonly LogLines _log = new();
-    private readonly List<ServerTags> _servers = [];
     private readonly StubVault _vault;
     private TestServer _server = null!;
     private CertificateAuthority _ca = null!;
@@ -38,7 +37,6 @@ public sealed class VaultProviderTests : IAsyncLifetime
         {
             Initial = InitialCaConfiguration.Create(new ConnectConfig { CaConfig = new FreeMap([new("csr_max_per_second", 0L)]) }),
             CreateVaultHandler = _ => _vault.CreateHandler(),
-            Servers = () => _servers,
         };
         var context = new ConnectContext(_server, _server.Commands, Others: null!, options);
         _ca = new CertificateAuthority(context, _log);
@@ -116,8 +114,6 @@ public sealed class VaultProviderTests : IAsyncLifetime
         Assert.Equal(3, _server.Levels.Level);
         _server.FindLevelTags = id => current(id)! with { Level = 2 };
         Assert.Equal("", await ConfigureAsync("\"Token\":\"another\""));
-        _servers.Add(current("old")! with { Level = 2 });
-        Assert.Contains("could not use the Vault provider", _ca.GetHealth().Warning, StringComparison.Ordinal);
     }
 
     [Fact]
