@@ -4,16 +4,15 @@ using Consul.Fast.Perf.State;
 const string Usage = """
     Measures the replicated state alone: memory, commands, reads, saving and restoring. Times are CPU time, the best of all rounds.
 
-    usage: state [-keys=1000000] [-value=100] [-rounds=3] [-snapshots=DIRECTORY]
+    usage: state [-keys=1000000] [-value=100] [-rounds=3]
       -value     bytes of each value; they do not compress, and are at least 16
-      -snapshots only compares the formats of the snapshot store, in a temporary folder in this directory; it reports medians
     """;
 
 var settings = new Dictionary<string, string>(StringComparer.Ordinal);
 foreach (string argument in args)
 {
     string[] parts = argument.Split('=', 2);
-    if (parts.Length < 2 || parts[0] is not ("-keys" or "-value" or "-rounds" or "-snapshots"))
+    if (parts.Length < 2 || parts[0] is not ("-keys" or "-value" or "-rounds"))
     {
         await Console.Error.WriteLineAsync($"{argument}\n\n{Usage}");
         return 1;
@@ -31,12 +30,6 @@ if (valueBytes < 16)
 
 var run = new StateRun(Number("-keys", 1_000_000), valueBytes, Number("-rounds", 3));
 run.Fill();
-if (settings.TryGetValue("-snapshots", out string? directory))
-{
-    await run.CompareSnapshotFormatsAsync(directory);
-    return 0;
-}
-
 run.Read();
 run.SaveAndRestore();
 run.Apply();

@@ -140,8 +140,6 @@ internal sealed class StateRun(int keys, int valueBytes, int rounds)
         GC.KeepAlive(held);
     }
 
-    public Task CompareSnapshotFormatsAsync(string directory) => SnapshotComparison.RunAsync(_store, directory, rounds);
-
     /// <summary>Returns a key of the form <c>app/42/…</c>, with 1,000 keys per prefix.</summary>
     private static byte[] GetKey(int number)
     {

@@ -82,7 +82,7 @@ internal sealed class ServerStorage : IDisposable
         DataDirectoryLock held = DataDirectoryLock.Acquire(config.Node.DataDir);
         try
         {
-            FormatVersion.Check(directory, config.Server.MaxStateLevel);
+            FormatVersion.Check(directory);
             SnapshotArchive.DeleteLeftovers(directory);
             FasterRaftLog log = FasterRaftLog.Open(directory, loggers.CreateLogger("agent.server.raft.log"));
             var snapshots = new FileSnapshotStore(directory, time, loggers.CreateLogger("agent.server.snapshot"));
@@ -105,7 +105,6 @@ internal sealed class ServerStorage : IDisposable
     {
         if (level <= _level) return;
         if (_directory is not null) FormatVersion.WriteLevel(_directory, level);
-        (Snapshots as FileSnapshotStore)?.ReloadFormat();
         _level = level;
         LevelRaised?.Invoke();
     }

@@ -15,7 +15,7 @@ public sealed class DataFormatException(string message) : IOException(message);
 /// of reporting it as damaged, and the salt for the log's checksums, e.g. <c>2 1f3c07aa</c>. The format never falls.
 /// </summary>
 /// <remarks>
-/// Up to format 6, the state level follows from the format. A new directory has format 7 at any level, so from that format the level is a
+/// Up to format 6, the state level follows from the format. A directory can have format 7 at any level, so from that format the level is a
 /// third field, e.g. <c>7 1f3c07aa 0</c>.
 /// </remarks>
 public static class FormatVersion
@@ -23,25 +23,24 @@ public static class FormatVersion
     /// <summary>The newest format that this binary reads.</summary>
     public const int Supported = LevelZero + StateFeature.SupportedLevel;
 
-    /// <summary>The state level from which every server stores its snapshots as FASTER logs.</summary>
-    internal const int FasterSnapshotsLevel = 5;
-
     /// <summary>The lowest format for state level 0. Each level adds one.</summary>
     private const int LevelZero = 2;
 
     /// <summary>The first format whose snapshots may be FASTER logs.</summary>
-    private const int FasterSnapshots = LevelZero + FasterSnapshotsLevel;
+    private const int FasterSnapshots = 7;
 
     /// <summary>The format that predates salted checksums; its salt is 0.</summary>
     private const int Unsalted = 1;
 
     public const string FileName = "version";
 
+    /// <summary>The level and the format are raised on different threads.</summary>
+    private static readonly Lock s_gate = new();
+
     /// <summary>Checks the format of the log and snapshot directory, creating the directory and its version file if they are new.</summary>
-    /// <param name="maxLevel">The server's <c>max_state_level</c>. A new directory stays readable by the releases of that level.</param>
     /// <returns>The salt of the log's checksums.</returns>
     /// <exception cref="DataFormatException">The directory was written by a newer version, or its version file is unreadable.</exception>
-    public static uint Check(string directory, int? maxLevel = null)
+    public static uint Check(string directory)
     {
         PlatformFiles.CreateDirectory(directory, PlatformFiles.PrivateDirectory);
         if (File.Exists(Path.Combine(directory, FileName))) return Read(directory).Salt;
@@ -49,7 +48,7 @@ public static class FormatVersion
         if (Directory.Exists(log) && Directory.EnumerateFiles(log).Any())
             throw new DataFormatException($"data directory {directory} holds a log but no {FileName} file");
         var salt = BitConverter.ToUInt32(RandomNumberGenerator.GetBytes(sizeof(uint)));
-        Write(directory, new Content(maxLevel < FasterSnapshotsLevel ? LevelZero : FasterSnapshots, salt, Level: 0));
+        Write(directory, new Content(FasterSnapshots, salt, Level: 0));
         return salt;
     }
 
@@ -59,12 +58,21 @@ public static class FormatVersion
     /// <summary>Durably records a higher state level, so that a binary that cannot apply it rejects the directory.</summary>
     public static void WriteLevel(string directory, int level)
     {
-        var current = Read(directory);
-        Write(directory, current with { Format = Math.Max(current.Format, LevelZero + level), Level = level });
+        lock (s_gate)
+        {
+            var current = Read(directory);
+            Write(directory, current with { Format = Math.Max(current.Format, LevelZero + level), Level = level });
+        }
     }
 
-    /// <summary>Returns whether every binary that accepts the directory can read snapshots that are FASTER logs.</summary>
-    internal static bool AllowsFasterSnapshots(string directory) => Read(directory).Format >= FasterSnapshots;
+    /// <summary>Durably raises an older directory to the first format with FASTER snapshots. The level stays.</summary>
+    internal static void RaiseForSnapshot(string directory)
+    {
+        lock (s_gate)
+        {
+            if (Read(directory) is { Format: < FasterSnapshots } current) Write(directory, current with { Format = FasterSnapshots });
+        }
+    }
 
     private static Content Read(string directory)
     {

@@ -1,16 +1,32 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.Runtime.ExceptionServices;
+using Consul.Fast.Net;
 using Consul.Fast.Net.Buffers;
 using Consul.Fast.Storage.Files;
+using Consul.Fast.Storage.Log;
 using K4os.Compression.LZ4;
 
 namespace Consul.Fast.Storage.Snapshots;
 
-/// <summary>Compresses a stream into the blocks of a state file (see <see cref="BlockStream"/>). Holds one block in memory.</summary>
-/// <param name="headerSize">The bytes that the layout puts before a block's data.</param>
-internal abstract class BlockWriter(WriteBackFile file, int headerSize) : SequentialStream
+/// <summary>Compresses a stream into a state file in the <see cref="FasterLayout"/>. Holds one block and two pages in memory.</summary>
+internal sealed class BlockWriter : SequentialStream, ILogFiles
 {
     private readonly byte[] _raw = new byte[BlockStream.BlockSize];
-    private readonly byte[] _stored = new byte[headerSize + LZ4Codec.MaximumOutputSize(BlockStream.BlockSize)];
+    private readonly byte[] _stored = new byte[FasterLayout.BlockHeaderSize + LZ4Codec.MaximumOutputSize(BlockStream.BlockSize)];
+    private readonly WriteBackFile _file;
+    private readonly FrameWriter _frames;
     private int _filled;
+
+    private BlockWriter(WriteBackFile file)
+    {
+        _file = file;
+        file.Write(BlockStream.CreateMark(StateFormat.Faster));
+        file.Write(new byte[LogGeometry.FirstAddress - BlockStream.MarkSize]);
+        var geometry = FasterLayout.Geometry;
+        // All segments go into the one file, so their size does not matter.
+        _frames = new FrameWriter(this, geometry, geometry.PageSize, FasterLayout.Salt, new LogTail(LogGeometry.FirstAddress, 0, 0));
+    }
 
     /// <summary>Raw bytes written so far.</summary>
     public long Written { get; private set; }
@@ -25,16 +41,13 @@ internal abstract class BlockWriter(WriteBackFile file, int headerSize) : Sequen
         set => throw new NotSupportedException();
     }
 
-    protected WriteBackFile File => file;
-
     /// <summary>Creates a state file, or overwrites one of any format.</summary>
-    public static BlockWriter Create(string path, StateFormat format)
+    public static BlockWriter Create(string path)
     {
         var file = new WriteBackFile(path);
         try
         {
-            file.Write(BlockStream.CreateMark(format));
-            return format == StateFormat.Flat ? new FlatBlockWriter(file) : new FasterBlockWriter(file);
+            return new BlockWriter(file);
         }
         catch
         {
@@ -74,18 +87,25 @@ internal abstract class BlockWriter(WriteBackFile file, int headerSize) : Sequen
     public void Complete()
     {
         CompressBlock();
-        WriteTrailer();
-        file.Complete();
+        var total = new byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64LittleEndian(total, Written);
+        WriteBatch(FasterLayout.TrailerBatch, total);
+        _file.Complete();
     }
 
-    /// <param name="block">Space for the header, followed by the block's data.</param>
-    protected abstract void WriteBlock(Memory<byte> block, int rawLength);
-
-    protected abstract void WriteTrailer();
+    void ILogFiles.Write(long address, ReadOnlySpan<byte> bytes)
+    {
+        Invariant.Check(address == _file.Position, $"FASTER wrote a snapshot at {(ulong)address}, expected {(ulong)_file.Position}");
+        _file.Write(bytes);
+    }
 
     protected override void Dispose(bool disposing)
     {
-        if (disposing) file.Dispose();
+        if (disposing)
+        {
+            _frames.Dispose();
+            _file.Dispose();
+        }
         base.Dispose(disposing);
     }
 
@@ -93,14 +113,20 @@ internal abstract class BlockWriter(WriteBackFile file, int headerSize) : Sequen
     {
         if (_filled == 0) return;
         var raw = _raw.AsSpan(0, _filled);
-        var target = _stored.AsSpan(headerSize);
+        var target = _stored.AsSpan(FasterLayout.BlockHeaderSize);
         var size = LZ4Codec.Encode(raw, target);
         if (size <= 0 || size >= raw.Length)
         {
             raw.CopyTo(target);
             size = raw.Length;
         }
-        WriteBlock(_stored.AsMemory(0, headerSize + size), raw.Length);
+        BinaryPrimitives.WriteInt32LittleEndian(_stored, raw.Length);
+        WriteBatch(_frames.Tail.Batch + 1, _stored.AsMemory(0, FasterLayout.BlockHeaderSize + size));
         _filled = 0;
+    }
+
+    private void WriteBatch(ulong batch, ReadOnlyMemory<byte> payload)
+    {
+        if (_frames.Write(batch, new ReadOnlySequence<byte>(payload)) is { } failure) ExceptionDispatchInfo.Throw(failure);
     }
 }

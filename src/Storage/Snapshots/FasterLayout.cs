@@ -1,8 +1,4 @@
-using System.Buffers;
 using System.Buffers.Binary;
-using System.Runtime.ExceptionServices;
-using Consul.Fast.Net;
-using Consul.Fast.Storage.Files;
 using Consul.Fast.Storage.Log;
 
 namespace Consul.Fast.Storage.Snapshots;
@@ -26,51 +22,6 @@ internal static class FasterLayout
 
     public static bool IsTrailer(ReadOnlySpan<byte> trailer) =>
         LogFrame.TryRead(Salt, trailer[sizeof(int)..], out var frame) && frame.Batch == TrailerBatch;
-}
-
-/// <summary>Writes a state file in the <see cref="FasterLayout"/>. FASTER holds two pages in memory.</summary>
-internal sealed class FasterBlockWriter : BlockWriter, ILogFiles
-{
-    private readonly FrameWriter _frames;
-
-    public FasterBlockWriter(WriteBackFile file)
-        : base(file, FasterLayout.BlockHeaderSize)
-    {
-        file.Write(new byte[LogGeometry.FirstAddress - BlockStream.MarkSize]);
-        var geometry = FasterLayout.Geometry;
-        // All segments go into the one file, so their size does not matter.
-        _frames = new FrameWriter(this, geometry, geometry.PageSize, FasterLayout.Salt, new LogTail(LogGeometry.FirstAddress, 0, 0));
-    }
-
-    void ILogFiles.Write(long address, ReadOnlySpan<byte> bytes)
-    {
-        Invariant.Check(address == File.Position, $"FASTER wrote a snapshot at {(ulong)address}, expected {(ulong)File.Position}");
-        File.Write(bytes);
-    }
-
-    protected override void WriteBlock(Memory<byte> block, int rawLength)
-    {
-        BinaryPrimitives.WriteInt32LittleEndian(block.Span, rawLength);
-        WriteBatch(_frames.Tail.Batch + 1, block);
-    }
-
-    protected override void WriteTrailer()
-    {
-        var total = new byte[sizeof(long)];
-        BinaryPrimitives.WriteInt64LittleEndian(total, Written);
-        WriteBatch(FasterLayout.TrailerBatch, total);
-    }
-
-    protected override void Dispose(bool disposing)
-    {
-        if (disposing) _frames.Dispose();
-        base.Dispose(disposing);
-    }
-
-    private void WriteBatch(ulong batch, ReadOnlyMemory<byte> payload)
-    {
-        if (_frames.Write(batch, new ReadOnlySequence<byte>(payload)) is { } failure) ExceptionDispatchInfo.Throw(failure);
-    }
 }
 
 /// <summary>Reads a state file in the <see cref="FasterLayout"/>. FASTER's own recovery would take damage for the end of the log.</summary>

@@ -6,11 +6,11 @@ using Consul.Fast.Storage.Files;
 namespace Consul.Fast.Storage.Snapshots;
 
 /// <summary>Writes a snapshot into a temporary directory and publishes it on commit.</summary>
-internal sealed class FileSnapshotSink(FileSnapshotStore store, string path, SnapshotMeta meta, StateFormat format) : ISnapshotSink
+internal sealed class FileSnapshotSink(FileSnapshotStore store, string path, SnapshotMeta meta) : ISnapshotSink
 {
     private readonly string _unfinished = path + FileSnapshotStore.UnfinishedSuffix;
     private readonly BlockWriter _state =
-        BlockWriter.Create(Path.Combine(path + FileSnapshotStore.UnfinishedSuffix, FileSnapshotStore.StateFile), format);
+        BlockWriter.Create(Path.Combine(path + FileSnapshotStore.UnfinishedSuffix, FileSnapshotStore.StateFile));
     private bool _isWritten;
     private bool _committed;
 
@@ -55,7 +55,7 @@ internal sealed class FileSnapshotSink(FileSnapshotStore store, string path, Sna
             Access = FileAccess.Write,
         }.WithMode(PlatformFiles.PrivateFile));
         DataOwner.Apply(file.Name);
-        file.Write(SnapshotMetaJson.EncodeStored(complete, format));
+        file.Write(SnapshotMetaJson.EncodeStored(complete));
         DiskSync.SyncFile(file);
     }
 }

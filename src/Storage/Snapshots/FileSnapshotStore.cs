@@ -11,8 +11,7 @@ namespace Consul.Fast.Storage.Snapshots;
 
 /// <summary>
 /// Stores snapshots as directories named <c>term-index-milliseconds</c>, each with a metadata file and a state file. A directory gets its
-/// final name only once its contents are durable, and is renamed again before it is deleted. The data directory's format determines the
-/// <see cref="StateFormat"/> of new snapshots; all formats are read. Thread safe.
+/// final name only once its contents are durable, and is renamed again before it is deleted. Thread safe.
 /// </summary>
 public sealed class FileSnapshotStore : ISnapshotStore
 {
@@ -28,7 +27,6 @@ public sealed class FileSnapshotStore : ISnapshotStore
     private readonly ILogger _logger;
     private readonly int _retained;
     private readonly string _raftDirectory;
-    private volatile StateFormat _format;
 
     /// <param name="directory">The directory for the log and snapshots; snapshots are in its <c>snapshots</c> subdirectory.</param>
     /// <param name="retained">The number of complete snapshots to retain.</param>
@@ -48,13 +46,9 @@ public sealed class FileSnapshotStore : ISnapshotStore
         // Log compaction relies on these snapshots, and the previous process may have exited between a rename and its sync.
         DiskSync.SyncDirectory(_directory);
         DiskSync.SyncDirectory(directory);
-        ReloadFormat();
     }
 
     public string Location => _directory;
-
-    /// <summary>Selects the format of later snapshots. Call it only while the version file is durable, as after a raised level.</summary>
-    public void ReloadFormat() => _format = FormatVersion.AllowsFasterSnapshots(_raftDirectory) ? StateFormat.Faster : StateFormat.Flat;
 
     public IReadOnlyList<SnapshotMeta> List()
     {
@@ -73,6 +67,8 @@ public sealed class FileSnapshotStore : ISnapshotStore
 
     public ISnapshotSink Create(ulong index, ulong term, ClusterConfiguration configuration, ulong configurationIndex)
     {
+        // Not at the start, which must succeed on a full disk.
+        FormatVersion.RaiseForSnapshot(_raftDirectory);
         lock (_gate)
         {
             for (var time = _time.GetUtcNow().ToUnixTimeMilliseconds(); ; time++)
@@ -85,7 +81,7 @@ public sealed class FileSnapshotStore : ISnapshotStore
                 var meta = new SnapshotMeta(id, index, term, configuration, configurationIndex, Size: 0);
                 try
                 {
-                    return new FileSnapshotSink(this, path, meta, _format);
+                    return new FileSnapshotSink(this, path, meta);
                 }
                 catch
                 {

@@ -1,12 +1,11 @@
 using System.Buffers.Binary;
 using Consul.Fast.Net.Buffers;
-using Consul.Fast.Storage.Files;
 
 namespace Consul.Fast.Storage.Snapshots;
 
 /// <summary>
-/// The state file of data formats up to 6. A block has a header of stored length, raw length and checksum (4 bytes each, little-endian),
-/// followed by its data. The trailer has a header with both lengths 0.
+/// The state file of data formats up to 6, which is only read. A block has a header of stored length, raw length and checksum (4 bytes
+/// each, little-endian), followed by its data. The trailer has a header with both lengths 0.
 /// </summary>
 internal static class FlatLayout
 {
@@ -22,34 +21,6 @@ internal static class FlatLayout
     /// <param name="previous">The previous block's checksum.</param>
     public static uint Checksum(uint previous, ReadOnlySpan<byte> block) =>
         Crc32C.Compute(block[HeaderSize..], Crc32C.Compute(block[..LengthsSize], previous));
-}
-
-/// <summary>Writes a state file in the <see cref="FlatLayout"/>.</summary>
-internal sealed class FlatBlockWriter(WriteBackFile file) : BlockWriter(file, FlatLayout.HeaderSize)
-{
-    private uint _crc;
-
-    protected override void WriteBlock(Memory<byte> block, int rawLength)
-    {
-        BinaryPrimitives.WriteInt32LittleEndian(block.Span, block.Length - FlatLayout.HeaderSize);
-        BinaryPrimitives.WriteInt32LittleEndian(block.Span[sizeof(int)..], rawLength);
-        SealAndWrite(block.Span);
-    }
-
-    protected override void WriteTrailer()
-    {
-        Span<byte> trailer = stackalloc byte[FlatLayout.TrailerSize];
-        trailer.Clear();
-        BinaryPrimitives.WriteInt64LittleEndian(trailer[FlatLayout.HeaderSize..], Written);
-        SealAndWrite(trailer);
-    }
-
-    private void SealAndWrite(Span<byte> block)
-    {
-        _crc = FlatLayout.Checksum(_crc, block);
-        BinaryPrimitives.WriteUInt32LittleEndian(block[FlatLayout.LengthsSize..], _crc);
-        File.Write(block);
-    }
 }
 
 /// <summary>Reads a state file in the <see cref="FlatLayout"/>.</summary>

@@ -39,7 +39,7 @@ internal sealed class SnapshotMetaJson
     /// Encodes the metadata of a snapshot in a data directory. Its version is the state file's format, so that the commands of an older
     /// binary, which do not read the directory's version file, reject the snapshot instead of reporting it as damaged.
     /// </summary>
-    public static byte[] EncodeStored(SnapshotMeta meta, StateFormat format) => Encode(meta, (int)format);
+    public static byte[] EncodeStored(SnapshotMeta meta) => Encode(meta, (int)StateFormat.Faster);
 
     /// <exception cref="InvalidDataException">The input is not an archive's metadata that this version can read.</exception>
     public static SnapshotMeta Decode(ReadOnlySpan<byte> text) => Decode(text, ArchiveVersion);

@@ -175,30 +175,21 @@ public sealed class ReleasedLevelTests
     }
 
     [Fact]
-    public async Task Snapshots_keep_their_format_until_an_operator_raises_the_level_to_5()
+    public async Task Next_snapshot_raises_the_data_format_but_not_the_level()
     {
         var data = new ReleasedData(ReleasedData.Level4);
-        JsonObject config = data.Read("config.json");
-        config.Remove("max_state_level");
-        await File.WriteAllTextAsync(data.GetPath("config.json"), config.ToJsonString());
         using Agent agent = await data.StartAsync("data");
-        Assert.Equal(("6", "CFSTATE\u0001 CFSTATE\u0001"), await SaveAsync("before"));
-        Assert.Equal(0, (await agent.Run("operator", "raft", "raise-level", $"-token={data.Token}", "5")).Exit);
-        Assert.Equal(("7", "CFSTATE\u0001 CFSTATE\u0002"), await SaveAsync("after"));
+        (await data.PutAsync(agent, "/v1/kv/added", "1")).Expect(200);
+        (await data.GetAsync(agent, "/v1/snapshot")).Expect(200);
+        Assert.Matches("^7 [0-9a-f]{8} 4$", await File.ReadAllTextAsync(data.GetPath("data/raft/version")));
+        IEnumerable<string> marks = Directory.GetFiles(agent.DataDir, "state.lz4", SearchOption.AllDirectories)
+            .Select(static path => Encoding.ASCII.GetString(File.ReadAllBytes(path), 0, 8)).Order(StringComparer.Ordinal);
+        Assert.Equal("CFSTATE\u0001 CFSTATE\u0002", string.Join(' ', marks));
 
         await agent.KillAsync();
         Assert.Equal(0, (await CommandResult.Create(["snapshot", "verify", agent.DataDir])).Exit);
         await agent.RestartAsync();
-        foreach (string key in (string[])["before", "after"]) (await data.GetAsync(agent, $"/v1/kv/{key}")).Expect(200);
-
-        async Task<(string Format, string Marks)> SaveAsync(string key)
-        {
-            (await data.PutAsync(agent, $"/v1/kv/{key}", "1")).Expect(200);
-            (await data.GetAsync(agent, "/v1/snapshot")).Expect(200);
-            IEnumerable<string> marks = Directory.GetFiles(agent.DataDir, "state.lz4", SearchOption.AllDirectories)
-                .Select(static path => Encoding.ASCII.GetString(File.ReadAllBytes(path), 0, 8)).Order(StringComparer.Ordinal);
-            return ((await File.ReadAllTextAsync(data.GetPath("data/raft/version")))[..1], string.Join(' ', marks));
-        }
+        (await data.GetAsync(agent, "/v1/kv/added")).Expect(200);
     }
 
     [Theory]

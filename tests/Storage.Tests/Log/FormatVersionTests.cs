@@ -71,17 +71,25 @@ public sealed class FormatVersionTests : IDisposable
     }
 
     [Theory]
-    [InlineData(null, '7')]
-    [InlineData(5, '7')]
-    [InlineData(4, '2')]
-    [InlineData(0, '2')]
-    public void New_directory_has_level_0_and_the_newest_format_unless_its_level_is_capped(int? maxLevel, char format)
+    [InlineData("1\n", "7 00000000 0\n")]
+    [InlineData("2 1f3c07aa\n", "7 1f3c07aa 0\n")]
+    [InlineData("6 1f3c07aa\n", "7 1f3c07aa 4\n")]
+    [InlineData("7 1f3c07aa 2\n", "7 1f3c07aa 2\n")]
+    public void Raised_format_keeps_the_salt_and_the_level(string before, string after)
     {
-        FormatVersion.Check(_directory.Path, maxLevel);
-        // A cap that is set or removed later changes nothing.
-        FormatVersion.Check(_directory.Path, maxLevel is null ? 0 : null);
+        File.WriteAllText(_directory.Sub("version"), before);
 
-        Assert.Equal((format, 0), (File.ReadAllText(_directory.Sub("version"))[0], FormatVersion.ReadLevel(_directory.Path)));
+        FormatVersion.RaiseForSnapshot(_directory.Path);
+
+        Assert.Equal(after, File.ReadAllText(_directory.Sub("version")));
+    }
+
+    [Fact]
+    public void New_directory_has_level_0_and_the_newest_format()
+    {
+        FormatVersion.Check(_directory.Path);
+
+        Assert.Equal(('7', 0), (File.ReadAllText(_directory.Sub("version"))[0], FormatVersion.ReadLevel(_directory.Path)));
     }
 
     [Fact]

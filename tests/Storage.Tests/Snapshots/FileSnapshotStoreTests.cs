@@ -5,12 +5,13 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Storage.Tests.Snapshots;
 
-public sealed class FlatSnapshotStoreTests() : FileSnapshotStoreTests(maxLevel: 4, FlatLayout.TrailerSize);
+public sealed class FlatSnapshotStoreTests() : FileSnapshotStoreTests(isFlat: true, FlatLayout.TrailerSize);
 
-public sealed class FasterSnapshotStoreTests() : FileSnapshotStoreTests(maxLevel: null, FasterLayout.TrailerSize);
+public sealed class FasterSnapshotStoreTests() : FileSnapshotStoreTests(isFlat: false, FasterLayout.TrailerSize);
 
 /// <summary>The guarantees that the store gives in every format.</summary>
-public abstract class FileSnapshotStoreTests : IDisposable
+/// <param name="isFlat">Whether the tests convert each saved snapshot to the flat layout.</param>
+public abstract class FileSnapshotStoreTests(bool isFlat, int trailerSize) : IDisposable
 {
     private static readonly ClusterConfiguration Configuration = new(
     [
@@ -20,13 +21,6 @@ public abstract class FileSnapshotStoreTests : IDisposable
 
     private readonly TemporaryDirectory _directory = new();
     private readonly ListLogger _logger = new();
-    private readonly int _trailerSize;
-
-    protected FileSnapshotStoreTests(int? maxLevel, int trailerSize)
-    {
-        FormatVersion.Check(_directory.Path, maxLevel);
-        _trailerSize = trailerSize;
-    }
 
     public void Dispose()
     {
@@ -206,7 +200,7 @@ public abstract class FileSnapshotStoreTests : IDisposable
         var bytes = await File.ReadAllBytesAsync(StateFile(meta));
         var shorter = await SaveAsync(store, 2, 1, new byte[2 * BlockStream.BlockSize]);
         var block = bytes.Length - (int)new FileInfo(StateFile(shorter)).Length;
-        var third = bytes.Length - _trailerSize - block;
+        var third = bytes.Length - trailerSize - block;
         var (second, trailer) = (third - block, third + block);
         byte[] swapped = [.. bytes[..second], .. bytes[third..trailer], .. bytes[second..third], .. bytes[trailer..]];
         await File.WriteAllBytesAsync(StateFile(meta), swapped);
@@ -226,7 +220,7 @@ public abstract class FileSnapshotStoreTests : IDisposable
         var warning = Assert.Single(_logger.Messages);
         Assert.Contains(newer.Id, warning, StringComparison.Ordinal);
         Assert.Contains(
-            $"{StateFile(newer)} has no trailer for 5000 bytes at byte {1000 - _trailerSize}, so it is truncated", warning, StringComparison.Ordinal);
+            $"{StateFile(newer)} has no trailer for 5000 bytes at byte {1000 - trailerSize}, so it is truncated", warning, StringComparison.Ordinal);
 
         await File.WriteAllBytesAsync(StateFile(newer), []);
         Assert.Contains($"{StateFile(newer)} ends at byte 0", Assert.Single(store.FindDamage()), StringComparison.Ordinal);
@@ -300,14 +294,16 @@ public abstract class FileSnapshotStoreTests : IDisposable
 
     private string StateFile(SnapshotMeta meta) => Path.Combine(Snapshots, meta.Id, "state.lz4");
 
-    private static async Task<SnapshotMeta> SaveAsync(FileSnapshotStore store, ulong index, ulong term, byte[]? state = null)
+    private async Task<SnapshotMeta> SaveAsync(FileSnapshotStore store, ulong index, ulong term, byte[]? state = null)
     {
         await using var sink = store.Create(index, term, Configuration, 3);
         state ??= State(100, compressible: true);
         // Use an odd write size, so that writes straddle block boundaries.
         for (var at = 0; at < state.Length; at += 70_001)
             await sink.Stream.WriteAsync(state.AsMemory(at, Math.Min(70_001, state.Length - at)));
-        return await sink.CommitAsync();
+        var meta = await sink.CommitAsync();
+        if (isFlat) FlatSnapshots.Convert(store, meta);
+        return meta;
     }
 
     private static byte[] Load(FileSnapshotStore store, SnapshotMeta meta)

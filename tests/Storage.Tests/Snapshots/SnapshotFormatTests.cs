@@ -16,16 +16,18 @@ public sealed class SnapshotFormatTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public async Task Existing_directory_changes_its_format_at_level_5_and_reads_both()
+    public async Task Older_directory_is_raised_by_its_next_snapshot_and_reads_both_formats()
     {
-        FormatVersion.Check(_directory.Path, maxLevel: 4);
-        FormatVersion.WriteLevel(_directory.Path, 4);
         FileSnapshotStore store = OpenStore();
         SnapshotMeta flat = await SaveAsync(store, 1000);
-        FormatVersion.WriteLevel(_directory.Path, 5);
-        store.ReloadFormat();
+        FlatSnapshots.Convert(store, flat);
+        string version = _directory.Sub(FormatVersion.FileName);
+        await File.WriteAllTextAsync(version, "6 1f3c07aa\n");
+        store = OpenStore();
+        Assert.Equal("6 1f3c07aa\n", await File.ReadAllTextAsync(version));
         SnapshotMeta faster = await SaveAsync(store, 1000);
 
+        Assert.Equal("7 1f3c07aa 4\n", await File.ReadAllTextAsync(version));
         Assert.Equal([StateFormat.Faster, StateFormat.Flat], OpenStore().List().Select(ReadFormat));
         foreach (SnapshotMeta meta in (SnapshotMeta[])[flat, faster])
         {
@@ -41,12 +43,9 @@ public sealed class SnapshotFormatTests : IDisposable
     [Fact]
     public async Task Spare_file_of_the_flat_format_is_overwritten_with_the_new_format()
     {
-        FormatVersion.Check(_directory.Path, maxLevel: 4);
         var store = new FileSnapshotStore(_directory.Path, TimeProvider.System, retained: 1);
-        await SaveAsync(store, 2 * (int)LargeFile.Small);
+        FlatSnapshots.Convert(store, await SaveAsync(store, 2 * (int)LargeFile.Small));
         await SaveAsync(store, 1);
-        FormatVersion.WriteLevel(_directory.Path, 5);
-        store.ReloadFormat();
         SnapshotMeta meta = await SaveAsync(store, 300_000);
 
         Assert.Equal(StateFormat.Faster, ReadFormat(Assert.Single(store.List())));
@@ -122,7 +121,7 @@ public sealed class SnapshotFormatTests : IDisposable
     /// <returns>The length of the file.</returns>
     private long AssertRoundTrip(byte[] state)
     {
-        using (var writer = BlockWriter.Create(LoneFile, StateFormat.Faster))
+        using (var writer = BlockWriter.Create(LoneFile))
         {
             writer.Write(state);
             writer.Complete();
