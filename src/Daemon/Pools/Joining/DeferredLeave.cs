@@ -19,7 +19,7 @@ namespace Consul.Fast.Daemon.Pools;
 /// <remarks>
 /// While a leave is deferred, the file's lines are the node ID and the <see cref="ComputeFingerprint">fingerprint</see>. Until a changed
 /// join list is confirmed, its state replaces the fingerprint, so that every start checks the list again. After a crash, only
-/// <see cref="LastKnownServers"/> shows a changed list. Release 0.2.0 wrote no file, so without one, the identity is also compared with the
+/// <see cref="LastKnownServers"/> shows a changed list. Consul writes no file, so without one, the identity is also compared with the
 /// member that the pool knows.
 /// </remarks>
 internal sealed class DeferredLeave(AgentConfig config, TimeProvider time, ILogger logger)

@@ -15,7 +15,7 @@ internal static class ChangeView
         Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(permissionsVersion)), 0, PermissionsBytes);
 
     /// <param name="permissions">Empty if the token may read everything that the stream selects.</param>
-    /// <param name="history">Empty for the form that earlier releases issue.</param>
+    /// <param name="history">Empty unless the request sets <see cref="ChangesRequest.TracksHistory"/>.</param>
     public static string Create(string permissions, string history) =>
         permissions + history is { Length: > 0 } view ? view : IChangeSet.FullView;
 

@@ -9,8 +9,8 @@ public abstract class ChangesRequest : QueryRequest
     public string View { get; set; } = "";
 
     /// <summary>
-    /// Requests views that identify the history. Earlier releases do not set this, and their KV replication deletes keys only if the view
-    /// is <see cref="IChangeSet.FullView"/>.
+    /// Requests views that identify the history. KV replication does not set this, because it deletes keys only if the view is
+    /// <see cref="IChangeSet.FullView"/>.
     /// </summary>
     [Field(OmitEmptyInMsgPack = true)]
     public bool TracksHistory { get; set; }

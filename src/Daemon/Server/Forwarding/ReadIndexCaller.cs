@@ -40,6 +40,7 @@ internal sealed class ReadIndexCaller(IServerContext server, LeaderRoute route, 
         {
             RpcResponse<RpcResult<ReadIndex>> response = await pool.CallAsync(leader, StatusMethods.ReadIndex.Call, _request, interruption);
             if (response.Outcome == RpcOutcome.Canceled) break;
+            // A Consul leader lacks the method, and the route cannot recognize it before it is in the gossip pool.
             if (response.Error is { } error)
                 return RpcErrors.IsUnknownMethod(error) ? ForwardUntil(Position.EndOf(term)) : ReadVerdict.Fail(error);
             ReadIndex reply = response.Value.Value;

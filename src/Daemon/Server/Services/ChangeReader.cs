@@ -75,8 +75,8 @@ internal abstract class ChangeReader<TSet>(ChangesRequest request, ResolvedToken
         ChangeView.Create(_permissions, request.TracksHistory ? state.HistoryId(watches: null) : "");
 
     /// <summary>
-    /// An agent of an earlier release may pass on a view with a history. A view without one comes from such a release, and is valid as long
-    /// as the cluster has had only one history.
+    /// The previous view may have a history although the request tracks none. A view without one, as from <c>?index=</c> alone, is valid as
+    /// long as the cluster has had only one history.
     /// </summary>
     private bool ContinuesView(string previous, ClusterState state) => previous.Length == 0 || previous == View
         || previous == ChangeView.Create(_permissions, state.HistoryId(watches: null))

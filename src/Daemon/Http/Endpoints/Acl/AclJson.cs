@@ -6,7 +6,7 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 /// <summary>Encodes ACL objects, whose template variables are spelled according to the agent's API version.</summary>
 internal static class AclJson
 {
-    /// <summary>Creates the writer for a read. A stored object keeps every field that an earlier release returned for it.</summary>
+    /// <summary>Creates the writer for a read. With the newer API version, it has both spellings, so that either finds the value.</summary>
     public static Action<Utf8JsonWriter, T> CreateWriter<T>(HttpOptions options, Action<Utf8JsonWriter, T, JsonForm> write) =>
         Bind(options, write, JsonForm.BothSpellings);
 
