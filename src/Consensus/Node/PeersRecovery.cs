@@ -111,7 +111,7 @@ public static class PeersRecovery
     {
         try
         {
-            using JsonDocument document = JsonDocument.Parse(TextFile.ReadUtf8(peers));
+            using JsonDocument document = JsonDocument.Parse(TextFile.Read(peers));
             List<RaftServer> servers = [];
             foreach (JsonElement peer in document.RootElement.EnumerateArray())
             {
@@ -125,7 +125,7 @@ public static class PeersRecovery
         {
             throw Damage(peers, $"line {e.LineNumber + 1}, column {e.BytePositionInLine + 1}: invalid JSON");
         }
-        catch (InvalidTextException ex)
+        catch (IOException ex)
         {
             throw Damage(peers, ex.Message);
         }

@@ -36,8 +36,7 @@ internal sealed class RulesReview
             var decoder = new RulesDecoder(syntax == AccessRules.OldSyntax, review);
             decoder.Decode(RulesText.Read(text, out bool hasTrailingText));
             if (hasTrailingText) review.Warn(RuleValue.NoPosition, "the text after the JSON object is ignored");
-            if (text.Contains('\r') && text.Split('\n').Any(HasTextAfterCrInComment))
-                review.Warn(RuleValue.NoPosition, "a CR does not end a comment, so the rules after it are ignored; use LF line endings");
+            if (CheckLineEndings(text) is { } hidden) review.Warn(RuleValue.NoPosition, hidden);
         }
         catch (RulesException ex)
         {
@@ -46,6 +45,10 @@ internal sealed class RulesReview
 
         return review;
     }
+
+    /// <summary>Returns the problem if a comment hides the text after a CR, as it does in Consul; otherwise null.</summary>
+    public static string? CheckLineEndings(string text) => text.Contains('\r') && text.Split('\n').Any(HasTextAfterCrInComment)
+        ? "a CR does not end a comment, so the rules after it are ignored; use LF line endings" : null;
 
     /// <param name="location">Line and column, or <see cref="RuleValue.NoPosition"/>.</param>
     public void Warn(string location, string message)

@@ -185,7 +185,7 @@ internal sealed class CloudLookup(
             {
                 FileNotFoundException or DirectoryNotFoundException => "no such file or directory",
                 UnauthorizedAccessException => "permission denied",
-                InvalidTextException => "the file is not UTF-8 text",
+                { InnerException: DecoderFallbackException } => "the file is not UTF-8 text",
                 TimeoutException => $"timed out after {GoDuration.Format(environment.StallTimeout)}",
                 _ => "not a readable file",
             };

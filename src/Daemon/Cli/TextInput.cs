@@ -1,10 +1,11 @@
 using System.Text;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Text;
 
 namespace Consul.Fast.Daemon.Cli;
 
-/// <summary>Reads the text input of commands through <see cref="TextDecoder"/>. Results are valid UTF-8.</summary>
+/// <summary>Reads the text input of commands as <see cref="TextFile"/> does. Results are valid UTF-8.</summary>
 internal static class TextInput
 {
     /// <summary>Reads a literal, <c>@file</c>, or <c>-</c> for standard input.</summary>
@@ -23,6 +24,13 @@ internal static class TextInput
         return (Encoding.UTF8.GetString(text.Span), error);
     }
 
+    /// <summary>Reads an argument with ACL rules, and rejects it if its line endings turn rules into a comment.</summary>
+    public static async Task<(string Text, string? Error)> ReadRulesAsync(string argument, CommandContext context)
+    {
+        (string text, string? error) = await ReadStringAsync(argument, context);
+        return (text, error ?? RulesReview.CheckLineEndings(text));
+    }
+
     public static (ReadOnlyMemory<byte> Text, string? Error) ReadFile(string path)
     {
         try
@@ -37,9 +45,14 @@ internal static class TextInput
 
     public static async Task<(ReadOnlyMemory<byte> Text, string? Error)> ReadStandardInputAsync(CommandContext context)
     {
-        using var input = new MemoryStream();
-        await context.In.CopyToAsync(input, context.Cancellation);
-        return TextDecoder.TryDecode(input.ToArray(), out ReadOnlyMemory<byte> text, out string error)
-            ? (text, null) : (default, "standard input: " + error);
+        using var input = new StreamReader(context.In, TextFile.StrictUtf8, leaveOpen: true);
+        try
+        {
+            return (Encoding.UTF8.GetBytes(await input.ReadToEndAsync(context.Cancellation)), null);
+        }
+        catch (DecoderFallbackException)
+        {
+            return (default, "standard input: " + TextFile.NotUtf8);
+        }
     }
 }

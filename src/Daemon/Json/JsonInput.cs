@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Consul.Fast.Net.GoCompat;
-using Consul.Fast.Net.Text;
 
 namespace Consul.Fast.Daemon.Json;
 
@@ -11,10 +10,9 @@ internal static class JsonInput
 
     /// <summary>Parses the contents of a file, which must be exactly one JSON value.</summary>
     /// <param name="error">The error and its position.</param>
-    public static bool TryParseWhole(ReadOnlyMemory<byte> saved, out JsonElement root, out string error)
+    public static bool TryParseWhole(ReadOnlyMemory<byte> text, out JsonElement root, out string error)
     {
         root = default;
-        if (!TextDecoder.TryDecode(saved, out ReadOnlyMemory<byte> text, out error)) return false;
         var scanner = new JsonScanner(text.Span);
         error = scanner.ScanWhole() is { } problem ? JsonSyntaxError.Describe(text.Span, scanner, problem) : "";
         return error.Length == 0 && TryParse(text, out root, out error);

@@ -38,7 +38,7 @@ internal sealed class UnconfirmedKey(AgentConfig config, ILogger logger)
         if (existing.Length > 0)
         {
             if (!File.Exists(_path)) return;
-            string marked = Encoding.ASCII.GetString(TextFile.ReadUtf8(_path).Span);
+            string marked = TextFile.Read(_path);
             if (marked == Hash(configured) || !existing.All(path => HoldsOnly(path, marked))) return;
             foreach (string path in existing) File.Delete(path);
             logger.UnconfirmedKeyReplaced();

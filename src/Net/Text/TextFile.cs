@@ -2,27 +2,27 @@ using System.Text;
 
 namespace Consul.Fast.Net.Text;
 
-/// <summary>Reads user-supplied text files through <see cref="TextDecoder"/>. Blocks the calling thread.</summary>
+/// <summary>Reads user-supplied text files: UTF-8, or the encoding of a byte-order mark. Blocks the calling thread.</summary>
 public static class TextFile
 {
-    /// <summary>Returns the text as valid UTF-8.</summary>
-    /// <exception cref="InvalidTextException">The encoding is not supported.</exception>
-    /// <exception cref="IOException">The file cannot be read.</exception>
-    public static ReadOnlyMemory<byte> ReadUtf8(string path) =>
-        TextDecoder.TryDecode(File.ReadAllBytes(path), out ReadOnlyMemory<byte> text, out string error)
-            ? text : throw new InvalidTextException(error);
+    public const string NotUtf8 = "the text is not UTF-8; save it in that encoding";
 
-    /// <inheritdoc cref="ReadUtf8" path="/exception"/>
-    public static string Read(string path) => Encoding.UTF8.GetString(ReadUtf8(path).Span);
+    /// <summary>Throws on invalid bytes, whose replacement would change a name, such as the key in a deny rule.</summary>
+    public static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: true, throwOnInvalidBytes: true);
 
-    /// <summary>Reads a PEM file. Invalid bytes become U+FFFD, because the comments between PEM blocks may use any encoding.</summary>
-    /// <exception cref="IOException">The file cannot be read.</exception>
-    public static string ReadPem(string path)
+    /// <exception cref="IOException">The file cannot be read, or has invalid UTF-8.</exception>
+    public static string Read(string path)
     {
-        _ = TextDecoder.TryDecode(File.ReadAllBytes(path), out ReadOnlyMemory<byte> text, out _);
-        return Encoding.UTF8.GetString(text.Span);
+        try
+        {
+            return File.ReadAllText(path, StrictUtf8);
+        }
+        catch (DecoderFallbackException ex)
+        {
+            throw new IOException(NotUtf8, ex);
+        }
     }
-}
 
-/// <summary>A text file has an unsupported encoding. The message names the line, the column and the fix, but not the file.</summary>
-public sealed class InvalidTextException(string message) : IOException(message);
+    /// <inheritdoc cref="Read" path="/exception"/>
+    public static ReadOnlyMemory<byte> ReadUtf8(string path) => Encoding.UTF8.GetBytes(Read(path));
+}

@@ -2,7 +2,6 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Consul.Fast.Net.GoCompat;
-using Consul.Fast.Net.Text;
 
 namespace Consul.Fast.Net.Tls;
 
@@ -182,7 +181,7 @@ public sealed class PemFiles(TlsSettings settings)
         error = null;
         try
         {
-            text = TextFile.ReadPem(path);
+            text = File.ReadAllText(path);
             return true;
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or ArgumentException)

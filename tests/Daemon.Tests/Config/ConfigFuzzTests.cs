@@ -23,12 +23,12 @@ public sealed class ConfigFuzzTests
 
     [Fact]
     public void Random_bytes_are_parsed_or_rejected() =>
-        Gen.Byte.Array[0, 200].Select(Gen.Bool).Holds((bytes, json) => Read(bytes, json), rounds: 3_000);
+        Gen.Byte.Array[0, 200].Select(Gen.Bool).Holds((bytes, json) => Read(Encoding.UTF8.GetString(bytes), json), rounds: 3_000);
 
     [Fact]
     public void Random_tokens_are_parsed_or_rejected() =>
         AnyOf(Pieces).Array[0, 40]
-            .Select(Gen.Bool).Holds((words, json) => Read(Encoding.UTF8.GetBytes(string.Concat(words)), json), rounds: 5_000);
+            .Select(Gen.Bool).Holds((words, json) => Read(string.Concat(words), json), rounds: 5_000);
 
     [Fact]
     public void Templates_are_evaluated_or_rejected() => AnyOf(TemplatePieces).Array[0, 25].Holds(
@@ -47,7 +47,7 @@ public sealed class ConfigFuzzTests
 
     private static Gen<string> AnyOf(string[] texts) => Gen.Int[0, texts.Length - 1].Select(i => texts[i]);
 
-    private static void Read(byte[] text, bool json)
+    private static void Read(string text, bool json)
     {
         try
         {

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Text;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Daemon.Config.Sources;
@@ -49,7 +48,7 @@ internal sealed class ConfigSetup : INetworkInterfaces
     /// <summary>Asserts that the configuration is rejected and returns the error message.</summary>
     public static string AssertRejected(params string[] hcl) => Assert.Throws<ConfigException>(() => Server(hcl)).Message;
 
-    public static ConfigObject Parse(string text, bool json = false) => FileSource.Parse(Encoding.UTF8.GetBytes(text), json, "source");
+    public static ConfigObject Parse(string text, bool json = false) => FileSource.Parse(text, json, "source");
 
     public static string AssertParseFails(string text, bool json = false) =>
         Assert.Throws<ConfigException>(() => Parse(text, json)).Message;

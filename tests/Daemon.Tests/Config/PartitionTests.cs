@@ -39,7 +39,7 @@ public sealed class PartitionTests
 
         static string Decode(string text)
         {
-            Assert.True(FileSource.TryParseRaw(System.Text.Encoding.UTF8.GetBytes(text), out ConfigObject? written, out string error), error);
+            Assert.True(FileSource.TryParseRaw(text, json: false, out ConfigObject written, out string error), error);
             return EntryDecoder.TryDecode(written, EntryAuthor.Person, out _, out error) ? "" : error;
         }
     }

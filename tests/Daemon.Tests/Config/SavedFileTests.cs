@@ -1,6 +1,4 @@
-using System.Text;
 using Consul.Fast.Daemon.Config;
-using Consul.Fast.Net.Text;
 
 namespace Consul.Fast.Daemon.Tests.Config;
 
@@ -53,24 +51,6 @@ public sealed class SavedFileTests
     [InlineData("data_dir = \"x\",,", "At 1:16: object expected: IDENT | STRING got: COMMA")]
     public void Hcl_typo_is_reported_with_its_position(string text, string expected) =>
         Assert.Equal($"failed to parse source: {expected}", ConfigSetup.AssertParseFails(text));
-
-    [Fact]
-    public void Text_is_decoded_from_every_detectable_encoding()
-    {
-        const string Text = "{\"é\":1}";
-        byte[][] saved =
-        [
-            Encoding.UTF8.GetBytes(Text), Encoding.UTF8.GetBytes("\ufeff" + Text), Encoding.Unicode.GetBytes("\ufeff" + Text),
-            Encoding.BigEndianUnicode.GetBytes("\ufeff" + Text), Encoding.Unicode.GetBytes(Text), Encoding.BigEndianUnicode.GetBytes(Text),
-        ];
-        Assert.All(saved, static bytes =>
-        {
-            Assert.True(TextDecoder.TryDecode(bytes, out ReadOnlyMemory<byte> text, out string error), error);
-            Assert.Equal(Text, Encoding.UTF8.GetString(text.Span));
-        });
-        Assert.False(TextDecoder.TryDecode(new byte[] { 0xff, 0xfe, (byte)'a', 0, 0, 0xd8 }, out _, out _));
-        Assert.True(TextDecoder.TryDecode(Array.Empty<byte>(), out _, out _));
-    }
 
     [Theory]
     [InlineData("script", "\"script\" is gone, use \"args\"")]

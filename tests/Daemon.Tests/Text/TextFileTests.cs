@@ -8,7 +8,7 @@ using Consul.Fast.Net.Text;
 
 namespace Consul.Fast.Daemon.Tests.Text;
 
-/// <summary>User-supplied files have the same meaning in every supported encoding and with every line ending.</summary>
+/// <summary>User-supplied files have the same meaning in every supported encoding, and no line ending hides a part of them.</summary>
 public sealed class TextFileTests : IDisposable
 {
     private const string AclConfig = "# ACLs\ndata_dir = \"/tmp/x\"\nacl {\n  // deny by default\n  enabled = true\n}\n";
@@ -16,10 +16,8 @@ public sealed class TextFileTests : IDisposable
     private static readonly Func<string, byte[]>[] s_encoders =
     [
         static text => Encoding.UTF8.GetBytes("\ufeff" + text),
-        static text => Encoding.UTF8.GetBytes(text.Replace('\n', '\r')),
-        static text => Encoding.Unicode.GetBytes(text),
         static text => Encoding.Unicode.GetBytes("\ufeff" + text),
-        static text => Encoding.BigEndianUnicode.GetBytes("\ufeff" + text.Replace('\n', '\r')),
+        static text => Encoding.BigEndianUnicode.GetBytes("\ufeff" + text),
         static text => Encoding.UTF32.GetBytes("\ufeff" + text),
     ];
 
@@ -32,6 +30,7 @@ public sealed class TextFileTests : IDisposable
         Assert.All(s_encoders, encode => Assert.True(Load(encode(AclConfig)).Acl.Enabled));
 
     [Theory]
+    [InlineData("# ACLs\rdata_dir = \"/tmp/x\"\racl {\r  // deny by default\r  enabled = true\r}\r")]
     [InlineData("# ACLs\rdata_dir = \"/tmp/x\"\racl { enabled = true }\r\n")]
     [InlineData("data_dir = \"/tmp/x\"\n# ACLs\racl { enabled = true }\nlog_level = \"info\"\n")]
     [InlineData("data_dir = \"/tmp/x\"\r\n// ACLs\r\nacl { enabled = true }\r\n")]
@@ -49,20 +48,33 @@ public sealed class TextFileTests : IDisposable
         static IReadOnlyList<string> Review(string rules) => RulesReview.Run(rules, AccessRules.CurrentSyntax, isStored: false).Warnings;
     }
 
-    [Fact]
-    public void Syntax_error_names_its_line_with_cr_line_endings() =>
-        Assert.Equal("failed to parse source: At 3:5: illegal character ?", ConfigSetup.AssertParseFails("# a\r\rb = ?\r"));
-
-    [Fact]
-    public void Invalid_bytes_are_reported_with_line_and_column()
+    [Theory]
+    [InlineData("acl policy create -name p -rules @FILE")]
+    [InlineData("acl policy create -name p -rules -")]
+    [InlineData("acl policy update -id 11111111-2222-3333-4444-555555555555 -rules @FILE")]
+    [InlineData("acl translate-rules @FILE")]
+    [InlineData("acl role create -name r -templated-policy-file FILE")]
+    public async Task Command_rejects_rules_that_a_comment_hides_after_a_cr(string command)
     {
-        Assert.Equal("line 2, column 4: not UTF-8 (byte 0xE9); save the file as UTF-8", ReadError(Encoding.Latin1.GetBytes("a\rcafé\r")));
-        const string Mixed = "line 2, column 3: the text begins as UTF-16 and continues in another encoding; save the file as UTF-8";
-        Assert.Equal(Mixed, ReadError([.. Encoding.Unicode.GetBytes("\ufeffé\nbc"), 0, 0xd8, (byte)'d', 0]));
-        Assert.Equal(Mixed, ReadError([.. Encoding.Unicode.GetBytes("\ufeffé\nbc"), (byte)'d']));
-
-        string ReadError(byte[] content) => Assert.Throws<InvalidTextException>(() => TextFile.Read(Save(content))).Message;
+        using var agent = new StubAgent();
+        CliRun run = await RunAsync(agent, command, "# keys\rkey \"a\" { policy = \"deny\" }\r"u8.ToArray());
+        Assert.Equal(1, run.Exit);
+        Assert.Contains("a CR does not end a comment", run.Error, StringComparison.Ordinal);
+        Assert.Empty(agent.Requests);
     }
+
+    [Theory]
+    [InlineData("636166e90a")]
+    [InlineData("efbbbf636166e90a")]
+    [InlineData("636166c3")]
+    public void Invalid_utf8_is_an_error_also_after_a_mark_or_at_the_end(string hex) =>
+        Assert.Equal(TextFile.NotUtf8, Assert.Throws<IOException>(() => TextFile.Read(Save(Convert.FromHexString(hex)))).Message);
+
+    [Fact]
+    public void Utf16_without_a_mark_is_an_error() => Assert.All(
+        [Encoding.Unicode, Encoding.BigEndianUnicode],
+        encoding => Assert.StartsWith(
+            "failed to parse", Assert.Throws<ConfigException>(() => Load(encoding.GetBytes(AclConfig))).Message, StringComparison.Ordinal));
 
     [Fact]
     public void Crlf_and_a_cr_inside_a_value_are_preserved()
@@ -70,10 +82,6 @@ public sealed class TextFileTests : IDisposable
         const string Text = "a = \"x\ry\"\r\nb = 1\r\n";
         Assert.Equal(Text, TextFile.Read(Save(Encoding.UTF8.GetBytes(Text))));
     }
-
-    [Fact]
-    public void Pem_comments_may_use_any_encoding() =>
-        Assert.Equal("# caf\ufffd\n-----BEGIN", TextFile.ReadPem(Save(Encoding.Latin1.GetBytes("# café\n-----BEGIN"))));
 
     [Theory]
     [InlineData("acl policy create -name p -rules @FILE", "# c\nkey \"café\" {\n policy = \"deny\"\n}\n")]
@@ -105,7 +113,7 @@ public sealed class TextFileTests : IDisposable
 
         CliRun rejected = await RunAsync(agent, command, Encoding.Latin1.GetBytes("\n café"));
         Assert.Equal(1, rejected.Exit);
-        Assert.Contains("line 2, column 5: not UTF-8 (byte 0xE9)", rejected.Error, StringComparison.Ordinal);
+        Assert.Contains(TextFile.NotUtf8, rejected.Error, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -115,7 +123,7 @@ public sealed class TextFileTests : IDisposable
     public async Task Json_error_names_line_and_column(string command)
     {
         using var agent = new StubAgent();
-        CliRun run = await RunAsync(agent, command, "{\r\"a\": 1,\r}\r"u8.ToArray());
+        CliRun run = await RunAsync(agent, command, "{\n\"a\": 1,\n}\n"u8.ToArray());
         Assert.Contains("line 3, column 1: trailing comma before", run.Error, StringComparison.Ordinal);
     }
 

@@ -13,7 +13,6 @@ using Consul.Fast.Daemon.Pki.Mesh;
 using Consul.Fast.Daemon.Server.Peering;
 using Consul.Fast.Fuzz.Mutation;
 using Consul.Fast.Net.GoCompat;
-using Consul.Fast.Net.Text;
 
 namespace Consul.Fast.Fuzz.Targets;
 
@@ -33,10 +32,9 @@ internal static class TextParsers
     public static void LoadConfig(byte[] input)
     {
         JsonText.TryParse(input, finalCommas: true, out _, out _);
-        if (!TextDecoder.TryDecode(input, out ReadOnlyMemory<byte> text, out _)) return;
         try
         {
-            ConfigLoader.Load(new ConfigInput(new ConfigObject(), [], null, [Encoding.UTF8.GetString(text.Span)], Dev: true), Host.Value);
+            ConfigLoader.Load(new ConfigInput(new ConfigObject(), [], null, [Encoding.UTF8.GetString(input)], Dev: true), Host.Value);
         }
         catch (ConfigException)
         {

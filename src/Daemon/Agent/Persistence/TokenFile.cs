@@ -4,6 +4,7 @@ using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Files;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Net.Text;
 
 namespace Consul.Fast.Daemon.Agent.Persistence;
 
@@ -19,7 +20,7 @@ internal sealed class TokenFile(string dataDirectory)
         if (!File.Exists(Path)) return new AclTokens();
         try
         {
-            if (JsonInput.TryParseWhole(File.ReadAllBytes(Path), out JsonElement root, out string error))
+            if (JsonInput.TryParseWhole(TextFile.ReadUtf8(Path), out JsonElement root, out string error))
             {
                 var fields = new JsonFields(root, "token.persistedTokens").Lenient();
                 var tokens = new AclTokens();

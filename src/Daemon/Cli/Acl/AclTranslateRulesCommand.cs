@@ -39,7 +39,7 @@ internal sealed class AclTranslateRulesCommand : ClientCommand
         if (_accessor.Value && _secret.Value) return context.Fail("Error - cannot specify both -token-secret and -token-accessor");
         if (arguments.Length == 0) return context.Fail("Error! Missing TRANSLATE argument");
         if (arguments.Length > 1) return context.Fail($"Error! Too many arguments: expected 1 got {arguments.Length}");
-        (string rules, string? error) = await TextInput.ReadStringAsync(arguments[0], context);
+        (string rules, string? error) = await TextInput.ReadRulesAsync(arguments[0], context);
         if (error is not null) return context.Fail($"Error! {error}");
         if (_accessor.Value || _secret.Value)
         {

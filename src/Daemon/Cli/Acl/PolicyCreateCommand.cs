@@ -60,7 +60,7 @@ internal sealed class PolicyCreateCommand : AclCommand
 
     private async Task<(string Rules, string? Error)> RulesAsync(ConsulClient client, CommandContext context)
     {
-        if (_fromToken.Value.Length == 0) return await TextInput.ReadStringAsync(_policy.Rules.Value, context);
+        if (_fromToken.Value.Length == 0) return await TextInput.ReadRulesAsync(_policy.Rules.Value, context);
         if (_policy.Rules.Value.Length > 0) return ("", "Cannot specify both -rules and -from-token");
         (string token, string? error) = await TextInput.ReadStringAsync(_fromToken.Value, context);
         if (error is not null) return ("", $"Invalid -from-token value: {error}");

@@ -42,7 +42,7 @@ internal sealed class PolicyUpdateCommand : AclCommand
             return Task.FromResult(context.Fail("Must specify either the -id or -name parameters"));
         return WithIdAsync(context, _id.Value, _policy.Name.Value, async (client, id) =>
         {
-            (string rules, string? unread) = await TextInput.ReadStringAsync(_policy.Rules.Value, context);
+            (string rules, string? unread) = await TextInput.ReadRulesAsync(_policy.Rules.Value, context);
             if (unread is not null) return context.Fail($"Error loading data source: {unread}");
             AclPolicy? present = new();
             if (!_noMerge.Value)

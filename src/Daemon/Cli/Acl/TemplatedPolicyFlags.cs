@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Acl.Rules;
 using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Net.GoCompat;
@@ -69,7 +70,9 @@ internal sealed class TemplatedPolicyFlags
     {
         try
         {
-            return RulesText.Read(TextFile.Read(path)).All(item => TryAdd(item.Keys, item.Value, policies))
+            string text = TextFile.Read(path);
+            if (RulesReview.CheckLineEndings(text) is { } hidden) return $"Error reading {path}: {hidden}";
+            return RulesText.Read(text).All(item => TryAdd(item.Keys, item.Value, policies))
                 ? null : $"Error reading {path}: expected only blocks such as TemplatedPolicy \"builtin/service\" {{ Name = \"web\" }}";
         }
         catch (RulesException ex)

@@ -5,7 +5,6 @@ using Consul.Fast.Daemon.Pki.Agents;
 using Consul.Fast.Net;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Platform;
-using Consul.Fast.Net.Text;
 using Consul.Fast.Net.Tls;
 
 namespace Consul.Fast.Daemon.Cli.Certificates;
@@ -58,7 +57,7 @@ internal sealed record CertificatePair(string CertificatePath, string KeyPath)
     {
         try
         {
-            return TextFile.ReadPem(path);
+            return File.ReadAllText(path);
         }
         catch (Exception ex) when (GoErrors.IsFileError(ex) || ex is ArgumentException)
         {

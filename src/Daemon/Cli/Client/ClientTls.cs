@@ -5,7 +5,6 @@ using System.Security.Cryptography.X509Certificates;
 using Consul.Fast.Daemon.Pki.Agents;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Platform;
-using Consul.Fast.Net.Text;
 using Consul.Fast.Net.Tls;
 
 namespace Consul.Fast.Daemon.Cli.Client;
@@ -164,7 +163,7 @@ internal sealed class ClientTls
             foreach (string file in files)
             {
                 path = file;
-                roots.ImportFromPem(TextFile.ReadPem(file));
+                roots.ImportFromPem(File.ReadAllText(file));
             }
         }
         catch (Exception ex) when (GoErrors.IsFileError(ex))
@@ -202,9 +201,9 @@ internal sealed class ClientTls
         string key = "";
         try
         {
-            string certificate = TextFile.ReadPem(path);
+            string certificate = File.ReadAllText(path);
             path = settings.ClientKey;
-            key = TextFile.ReadPem(path);
+            key = File.ReadAllText(path);
             if (!PemEncoding.TryFind(certificate, out _)) error = $"tls: failed to find any PEM data in {settings.ClientCert}";
             else if (!PemEncoding.TryFind(key, out _)) error = $"tls: failed to find any PEM data in {path}";
             else Show(WithIssuers(certificate, key), options);

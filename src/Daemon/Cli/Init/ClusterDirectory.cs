@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Consul.Fast.Daemon.Cli.Client;
@@ -174,7 +173,7 @@ internal sealed partial class ClusterDirectory(string root)
     {
         try
         {
-            return File.Exists(path) ? Encoding.UTF8.GetString(TextFile.ReadUtf8(path).Span) : "";
+            return File.Exists(path) ? TextFile.Read(path) : "";
         }
         catch (Exception ex) when (GoErrors.IsFileError(ex))
         {

@@ -114,12 +114,12 @@ internal sealed partial class HostDirectory
         string file = Path.Combine(location, AgentFile);
         try
         {
-            ReadOnlyMemory<byte> content = TextFile.ReadUtf8(file);
+            string content = TextFile.Read(file);
             ConfigObject config = FileSource.Parse(content, json: false, file);
             error = $"{AgentFile} needs node_name, datacenter, data_dir, and an IP address in bind_addr";
             return config["node_name"] is string && config["datacenter"] is string && config["data_dir"] is string
                 && IPAddress.TryParse(config["bind_addr"] as string, out IPAddress? address)
-                ? new HostDirectory(location, Encoding.UTF8.GetString(content.Span), config, address) : null;
+                ? new HostDirectory(location, content, config, address) : null;
         }
         catch (Exception ex) when (ex is ConfigException || GoErrors.IsFileError(ex))
         {

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Text;
 using Consul.Fast.Daemon.Config.Sources;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.ConfigEntries;
@@ -15,7 +16,7 @@ internal static class EntryDecoder
         ReadOnlyMemory<byte> content, EntryAuthor author, [NotNullWhen(true)] out IConfigEntry? entry, out string error)
     {
         entry = null;
-        if (!FileSource.TryParseRaw(content, out ConfigObject? written, out error))
+        if (!FileSource.TryParseRaw(Encoding.UTF8.GetString(content.Span), json: false, out ConfigObject written, out error))
         {
             if (content.Span.TrimStart(" \t\r\n"u8) is [(byte)'[', ..]) error = $"the input is a list; {OneEntryPerFile}";
             return false;

@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using Consul.Fast.Daemon.Config.Hcl;
 using Consul.Fast.Daemon.Config.Schema;
@@ -36,39 +35,22 @@ internal static class FileSource
     }
 
     /// <summary>Parses and decodes one configuration text.</summary>
-    /// <param name="saved">The raw bytes, in their original encoding; see <see cref="TextDecoder"/>.</param>
     /// <param name="source">The name of the source in error messages.</param>
-    public static ConfigObject Parse(ReadOnlyMemory<byte> saved, bool json, string source)
+    public static ConfigObject Parse(string text, bool json, string source)
     {
-        ConfigObject? raw = null;
-        bool valid = TextDecoder.TryDecode(saved, out ReadOnlyMemory<byte> text, out string error)
-            && TryRead(text.Span, json, out raw, out error);
-        if (valid) return SourceDecoder.Decode(raw!, source);
+        if (TryParseRaw(text, json, out ConfigObject raw, out string error)) return SourceDecoder.Decode(raw, source);
         // A syntax error quotes the offending text, such as a token without quotes. After a reload, the API shows that error.
         throw new ConfigException($"failed to parse {source}: {Secrets.RedactRandomWords(error)}");
     }
 
     /// <summary>Parses and decodes the HCL or JSON of a flag or a variable.</summary>
-    public static ConfigObject ParseFragment(string text, string source) => Parse(Encoding.UTF8.GetBytes(text), json: false, source);
+    public static ConfigObject ParseFragment(string text, string source) => Parse(text, json: false, source);
 
-    /// <summary>Parses JSON or HCL without validating the keys.</summary>
-    public static bool TryParseRaw(ReadOnlyMemory<byte> saved, [NotNullWhen(true)] out ConfigObject? raw, out string error)
-    {
-        raw = null;
-        return TextDecoder.TryDecode(saved, out ReadOnlyMemory<byte> text, out error)
-            && TryRead(text.Span, json: false, out raw, out error);
-    }
-
-    /// <summary>Parses JSON or HCL. JSON in an HCL source may use HCL's more lenient syntax (trailing commas).</summary>
-    private static bool TryRead(ReadOnlySpan<byte> text, bool json, out ConfigObject raw, out string error) => json || StartsWithBrace(text)
-        ? JsonText.TryParse(text, finalCommas: !json, out raw, out error)
-        : HclReader.TryParse(Encoding.UTF8.GetString(text), out raw, out error);
-
-    private static bool StartsWithBrace(ReadOnlySpan<byte> text)
-    {
-        int first = text.IndexOfAnyExcept(" \t\r\n"u8);
-        return first >= 0 && text[first] == (byte)'{';
-    }
+    /// <summary>Parses JSON or HCL without validating the keys. JSON in an HCL source may have trailing commas.</summary>
+    public static bool TryParseRaw(string text, bool json, out ConfigObject raw, out string error) =>
+        json || text.AsSpan().TrimStart(" \t\r\n") is ['{', ..]
+            ? JsonText.TryParse(Encoding.UTF8.GetBytes(text), finalCommas: !json, out raw, out error)
+            : HclReader.TryParse(text, out raw, out error);
 
     private static IEnumerable<string> GetFiles(string path)
     {
@@ -95,14 +77,10 @@ internal static class FileSource
             return null;
         }
 
-        ReadOnlyMemory<byte> text;
+        string text;
         try
         {
-            text = TextFile.ReadUtf8(file);
-        }
-        catch (InvalidTextException ex)
-        {
-            throw new ConfigException($"failed to parse {file}: {ex.Message}", ex);
+            text = TextFile.Read(file);
         }
         catch (Exception e) when (GoErrors.IsFileError(e))
         {

@@ -50,7 +50,7 @@ public sealed class KvImportTests
         Assert.Equal(new CliRun(0, "Imported: k\n", ""), await agent.Run("kv", "import", "@" + file));
         await File.WriteAllTextAsync(file, """[{"key":"Zürich"}]""", System.Text.Encoding.Latin1);
         Assert.Equal(
-            new CliRun(1, "", $"Error! Failed to read file: open {file}: line 1, column 11: not UTF-8 (byte 0xFC); save the file as UTF-8\n"),
+            new CliRun(1, "", $"Error! Failed to read file: open {file}: the text is not UTF-8; save it in that encoding\n"),
             await agent.Run("kv", "import", "@" + file));
         Directory.Delete(Path.GetDirectoryName(file)!, recursive: true);
     }

@@ -7,7 +7,6 @@ using Consul.Fast.Daemon.Pki.Agents;
 using Consul.Fast.Net;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Platform;
-using Consul.Fast.Net.Text;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Agent.Certificates.Renewal;
@@ -162,7 +161,7 @@ internal sealed class CredentialStore
     {
         try
         {
-            return TextFile.ReadPem(path);
+            return File.ReadAllText(path);
         }
         catch (Exception ex) when (GoErrors.IsFileError(ex) || ex is ArgumentException)
         {

@@ -72,7 +72,7 @@ internal static class EnvoyAddresses
         try
         {
             string[] files = ca.File.Length > 0 ? [path] : Directory.GetFiles(path);
-            string pem = string.Concat(files.Order(StringComparer.Ordinal).Select(static file => TextFile.ReadPem(file).TrimEnd() + "\n"));
+            string pem = string.Concat(files.Order(StringComparer.Ordinal).Select(static file => File.ReadAllText(file).TrimEnd() + "\n"));
             return pem.Contains("-----BEGIN CERTIFICATE-----", StringComparison.Ordinal)
                 ? PemText.Normalize(pem) : throw new CommandException($"Error loading the {purpose} CA: no certificate in {path}");
         }
