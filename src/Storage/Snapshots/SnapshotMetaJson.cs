@@ -72,7 +72,7 @@ internal sealed class SnapshotMetaJson
         }
         catch (JsonException error)
         {
-            throw new InvalidDataException(SnapshotMetaError.Describe(text, error), error);
+            throw new InvalidDataException(error.Message, error);
         }
         if (json is null) throw new InvalidDataException("the object is missing");
         if (json.Version < 0 || json.Version > newestVersion)

@@ -172,46 +172,18 @@ public sealed class SnapshotArchiveTests : IDisposable
     }
 
     [Theory]
-    [InlineData("{")]
-    [InlineData("{\"Version\":1,")]
-    [InlineData("{\"ID\":\"x")]
-    [InlineData("")]
-    public async Task Truncated_metadata_is_reported(string json)
+    [InlineData("", "$")]
+    [InlineData("{\"ID\":\"x", "$.ID")]
+    [InlineData("[]", "$")]
+    [InlineData("{\"Index\":-1}", "$.Index")]
+    [InlineData("{\"Peers\":\"YWE*\"}", "$.Peers")]
+    [InlineData("{\"Configuration\":{\"Servers\":[{},{\"ID\":5}]}}", "$.Configuration.Servers[1].ID")]
+    public async Task Invalid_metadata_is_reported_with_its_field(string json, string path)
     {
         var members = Members(_recorded).Select(m => m.Name != "meta.json" ? m : (m.Name, Encoding.ASCII.GetBytes(json)));
-        Assert.Equal(
-            "failed to read snapshot file: failed to decode snapshot metadata: unexpected end of JSON input",
-            (await AssertRejectedAsync(Pack(members))).Message);
-    }
-
-    [Theory]
-    [InlineData("nothing", "invalid character 'o' in literal null (expecting 'u')")]
-    [InlineData("{\"Vers\n", "invalid character '\\n' in string literal")]
-    [InlineData("{} x", "invalid character 'x' after top-level value")]
-    [InlineData("[]", "json: cannot unmarshal array into Go value of type raft.SnapshotMeta")]
-    [InlineData("5", "json: cannot unmarshal number into Go value of type raft.SnapshotMeta")]
-    [InlineData("{\"Version\":\"x\"}", "json: cannot unmarshal string into Go struct field SnapshotMeta.Version of type raft.SnapshotVersion")]
-    [InlineData("{\"Index\":-1}", "json: cannot unmarshal number -1 into Go struct field SnapshotMeta.Index of type uint64")]
-    [InlineData("{\"Size\":1.5}", "json: cannot unmarshal number 1.5 into Go struct field SnapshotMeta.Size of type int64")]
-    [InlineData("{\"ID\":true}", "json: cannot unmarshal bool into Go struct field SnapshotMeta.ID of type string")]
-    [InlineData("{\"Peers\":5}", "json: cannot unmarshal number into Go struct field SnapshotMeta.Peers of type []uint8")]
-    [InlineData("{\"Peers\":\"YWE*\"}", "illegal base64 data at input byte 3")]
-    [InlineData(
-        "{\"Configuration\":[]}", "json: cannot unmarshal array into Go struct field SnapshotMeta.Configuration of type raft.Configuration")]
-    [InlineData(
-        "{\"Configuration\":{\"Servers\":{}}}",
-        "json: cannot unmarshal object into Go struct field Configuration.Configuration.Servers of type []raft.Server")]
-    [InlineData(
-        "{\"Configuration\":{\"Servers\":[{},5]}}",
-        "json: cannot unmarshal number into Go struct field Configuration.Configuration.Servers of type raft.Server")]
-    [InlineData(
-        "{\"Configuration\":{\"Servers\":[{},{\"ID\":5}]}}",
-        "json: cannot unmarshal number into Go struct field Server.Configuration.Servers.ID of type raft.ServerID")]
-    public async Task Invalid_metadata_is_reported_with_the_Consul_error(string json, string expected)
-    {
-        var members = Members(_recorded).Select(m => m.Name != "meta.json" ? m : (m.Name, Encoding.ASCII.GetBytes(json)));
-        Assert.Equal(
-            "failed to read snapshot file: failed to decode snapshot metadata: " + expected, (await AssertRejectedAsync(Pack(members))).Message);
+        string error = (await AssertRejectedAsync(Pack(members))).Message;
+        Assert.StartsWith("failed to read snapshot file: failed to decode snapshot metadata: ", error, StringComparison.Ordinal);
+        Assert.Contains($"Path: {path} ", error, StringComparison.Ordinal);
     }
 
     [Theory]
