@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using Consul.Fast.Consensus.Core;
-using Consul.Fast.Net;
+using Consul.Fast.Net.GoCompat;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Consensus.Node;
@@ -60,7 +60,7 @@ internal sealed class SnapshotInstaller(
         catch (Exception e)
         {
             // The old state has been restored, and the leader may retry, unless the failure has stopped this server.
-            error = FileErrorText.Describe(e);
+            error = GoErrors.Reason(e);
             _lacksMemory |= e is OutOfMemoryException;
             Log.InstallFailed(logger, error);
         }

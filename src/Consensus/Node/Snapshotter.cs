@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Consul.Fast.Net;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Timers;
 using Microsoft.Extensions.Logging;
 
@@ -80,7 +81,7 @@ internal sealed class Snapshotter : TimerEntry, IAsyncDisposable
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             Log.SnapshotFailed(_logger, e.Message);
-            return (null, $"failed to take snapshot: {FileErrorText.Describe(e)}");
+            return (null, $"failed to take snapshot: {GoErrors.Reason(e)}");
         }
     }
 

@@ -1,4 +1,4 @@
-using Consul.Fast.Net;
+using Consul.Fast.Net.GoCompat;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Consensus.Node;
@@ -38,7 +38,7 @@ internal sealed class UserRestore(RaftLoop loop, ApplyLoop apply, ISnapshotStore
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException)
         {
-            error = $"failed to restore snapshot: {FileErrorText.Describe(e)}";
+            error = $"failed to restore snapshot: {GoErrors.Reason(e)}";
         }
         finally
         {

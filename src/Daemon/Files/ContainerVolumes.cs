@@ -19,8 +19,18 @@ internal static partial class ContainerVolumes
 
     private static string? FindVolume(string path)
     {
+        try
+        {
+            path = SymbolicLinks.Resolve(path);
+        }
+        catch (IOException)
+        {
+            // A cycle of links leads to no volume. Creating the directory reports it.
+            return null;
+        }
+
         string[] mounts = Directory.GetLogicalDrives();
-        for (string next = RealPath.Resolve(path); Path.GetDirectoryName(next) is { } parent; next = parent)
+        for (string next = path; Path.GetDirectoryName(next) is { } parent; next = parent)
         {
             if (mounts.Contains(next)) return PlatformFiles.GetDrive(next).DriveType == DriveType.Ram ? null : next;
         }

@@ -43,7 +43,7 @@ internal sealed class WriteProbe(string directory, TimeProvider time)
         }
         catch (Exception ex) when (GoErrors.IsFileError(ex))
         {
-            _error = FileErrorText.Describe(ex);
+            _error = GoErrors.Reason(ex);
         }
     }
 }

@@ -49,7 +49,7 @@ internal static class DataDirectory
         }
         catch (Exception e) when (GoErrors.IsFileError(e))
         {
-            throw new ConfigException($"data_dir \"{path}\" cannot be written: {GoErrors.Reason(e, "")}", e);
+            throw new ConfigException($"data_dir \"{path}\" cannot be written: {GoErrors.Reason(e)}", e);
         }
     }
 

@@ -3,6 +3,7 @@ using System.Net;
 using System.Text;
 using Consul.Fast.Gossip.Core.Options;
 using Consul.Fast.Net;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Metrics;
 using Microsoft.Extensions.Logging;
 
@@ -167,7 +168,7 @@ internal sealed class Snapshot : IAsyncDisposable
         {
             _isBroken = true;
             _rejectedAt = _time.GetTimestamp();
-            Log.SnapshotFailed(_logger, _path, FileErrorText.Describe(exception));
+            Log.SnapshotFailed(_logger, _path, GoErrors.Reason(exception));
         }
     }
 

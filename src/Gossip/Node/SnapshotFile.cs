@@ -1,5 +1,6 @@
 using System.Text;
 using Consul.Fast.Net;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Gossip.Node;
@@ -49,7 +50,7 @@ internal sealed class SnapshotFile : IDisposable
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            throw new IOException($"failed to open snapshot: open {path}: {FileErrorText.Describe(exception)}", exception);
+            throw new IOException($"failed to open snapshot: open {path}: {GoErrors.Reason(exception)}", exception);
         }
     }
 

@@ -21,10 +21,12 @@ public static class GoErrors
     public static bool IsFileError(Exception ex) => ex is IOException or UnauthorizedAccessException;
 
     /// <summary>Returns the reason for a file error, without the path: <c>permission denied</c>, <c>no space left on device</c>.</summary>
-    public static string Reason(Exception ex, string path) => ex switch
+    /// <param name="path">If it is known, distinguishes a directory from a denied file.</param>
+    public static string Reason(Exception ex, string path = "") => ex switch
     {
         FileNotFoundException or DirectoryNotFoundException => "no such file or directory",
         PathTooLongException => "file name too long",
+        EndOfStreamException => "unexpected EOF",
         UnauthorizedAccessException => Directory.Exists(path) ? "is a directory" : "permission denied",
         { HResult: > 0 and <= MaxSystemError } => SystemText(ex.HResult),
         _ => ex.Message,

@@ -32,7 +32,7 @@ public sealed class PemFiles(TlsSettings settings)
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            error = $"lstat {settings.CaPath}: {FileErrorText.Describe(exception)}{Correct("ca_path")}";
+            error = $"lstat {settings.CaPath}: {GoErrors.Reason(exception)}{Correct("ca_path")}";
             return false;
         }
 

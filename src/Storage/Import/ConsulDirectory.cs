@@ -1,6 +1,6 @@
 using Consul.Fast.Consensus;
 using Consul.Fast.Consensus.Node;
-using Consul.Fast.Net;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Import.Core;
 using Consul.Fast.Storage.Log;
 using Consul.Fast.Storage.Snapshots;
@@ -141,7 +141,7 @@ public sealed class ConsulDirectory : IDisposable
         }
         catch (IOException ex)
         {
-            throw new SnapshotFileException($"failed to write a temporary file in {temporaryDirectory}: {FileErrorText.Describe(ex)}", ex);
+            throw new SnapshotFileException($"failed to write a temporary file in {temporaryDirectory}: {GoErrors.Reason(ex)}", ex);
         }
         finally
         {

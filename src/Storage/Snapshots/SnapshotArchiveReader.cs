@@ -4,7 +4,7 @@ using System.IO.Compression;
 using System.Security.Cryptography;
 using System.Text;
 using Consul.Fast.Consensus;
-using Consul.Fast.Net;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Platform;
 using Consul.Fast.Storage.Files;
 
@@ -200,7 +200,7 @@ internal sealed class SnapshotArchiveReader(string temporaryDirectory) : IDispos
         {
             file?.Dispose();
             string remedy = temporaryDirectory == Path.GetTempPath() ? $" ({temporaryDirectory}); set TMPDIR to a writable directory" : "";
-            throw new SnapshotFileException($"failed to create temp snapshot file: {FileErrorText.Describe(ex)}{remedy}", ex);
+            throw new SnapshotFileException($"failed to create temp snapshot file: {GoErrors.Reason(ex)}{remedy}", ex);
         }
     }
 
@@ -212,7 +212,7 @@ internal sealed class SnapshotArchiveReader(string temporaryDirectory) : IDispos
         }
         catch (IOException ex)
         {
-            throw new SnapshotFileException($"failed to read snapshot file: {failed}: {FileErrorText.Describe(ex)}", ex);
+            throw new SnapshotFileException($"failed to read snapshot file: {failed}: {GoErrors.Reason(ex)}", ex);
         }
     }
 

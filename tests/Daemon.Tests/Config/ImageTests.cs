@@ -237,9 +237,15 @@ public sealed class ImageTests : IDisposable
     [Fact]
     public void Cycle_of_links_is_an_error()
     {
-        File.CreateSymbolicLink(Path.Combine(_directory, "a.json"), "a.json");
+        string link = File.CreateSymbolicLink(Path.Combine(_directory, "a.json"), "a.json").FullName;
+        Write("named.json", "{}");
+        var files = new ImageFiles(new ImageVariables(_setup.Variables) { IsRunAsConsul = true }, []);
 
-        Assert.Contains("a.json", Assert.Throws<ConfigException>(() => Load()).Message, StringComparison.Ordinal);
+        string expected = $"open {link}: too many levels of symbolic links";
+        Assert.Contains(expected, Assert.Throws<ConfigException>(() => Load()).Message, StringComparison.Ordinal);
+        // A warning would skip the check of the omitted files.
+        Assert.Throws<ConfigException>(() => files.Read([$"{_directory}/named.json"], "", Assert.Fail));
+        Assert.False(ContainerVolumes.Contain(link));
     }
 
     [Theory]

@@ -1,4 +1,3 @@
-using Consul.Fast.Net;
 using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Agent.Persistence;
@@ -77,7 +76,7 @@ internal sealed partial class AgentStore
         }
         catch (Exception ex) when (GoErrors.IsFileError(ex))
         {
-            return FileErrorText.Describe(ex);
+            return GoErrors.Reason(ex);
         }
     }
 

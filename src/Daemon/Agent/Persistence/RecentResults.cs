@@ -4,6 +4,7 @@ using Consul.Fast.Daemon.Agent.Local;
 using Consul.Fast.Daemon.Files;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Net;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Platform;
 using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging;
@@ -119,7 +120,7 @@ internal sealed class RecentResults : IAsyncDisposable
         catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
             _written = null;
-            string error = FileErrorText.Describe(ex);
+            string error = GoErrors.Reason(ex);
             if (_failures.ShouldLog(error)) _logger.CheckResultsNotPersisted(_path, error);
         }
     }

@@ -43,7 +43,7 @@ internal sealed class ServiceInstallation(string root, string prefix, TextWriter
     public void WriteBinary(string binary)
     {
         string path = $"{prefix}/bin/consul-fast";
-        if (RealPath.Resolve(root + path) == RealPath.Resolve(binary)) return;
+        if (Read(root + path, () => SymbolicLinks.Resolve(root + path) == SymbolicLinks.Resolve(binary))) return;
         if (File.Exists(Path.Combine(Path.GetDirectoryName(binary)!, "consul-fast.dll")) || Path.GetFileName(binary) == "dotnet")
             throw new CommandException($"This build consists of several files. Use the native binary, or link {root + path} to this one.");
         Write(path, Read(binary, () => File.ReadAllBytes(binary)), Executable);

@@ -12,7 +12,7 @@ internal sealed class ImageFiles(ImageVariables variables, List<string> warnings
     private const string LocalName = "local.json";
 
     private readonly string _directory = variables.ConfigDirectory;
-    private readonly string _realDirectory = RealPath.Resolve(variables.ConfigDirectory);
+    private readonly string _realDirectory = ResolveLinks(variables.ConfigDirectory);
     private readonly string? _localConfig = variables.Find(ImageVariables.LocalConfig);
 
     /// <summary>The configuration files of the directory that <see cref="Read"/> has not loaded.</summary>
@@ -27,7 +27,7 @@ internal sealed class ImageFiles(ImageVariables variables, List<string> warnings
         // A command for HashiCorp's image may name the variable's file.
         paths = Array.FindAll(paths, path => _localConfig is null || !IsLocalFile(path) || File.Exists(path));
         List<ConfigLayer> layers = [.. FileSource.Read(paths, format, skip)];
-        bool isNamed = Array.Exists(paths, path => RealPath.Resolve(path) == _realDirectory);
+        bool isNamed = Array.Exists(paths, path => ResolveLinks(path) == _realDirectory);
         // The format of the named files says nothing about the directory, which may also hold certificates.
         if (!isNamed && !selectsFiles && HasDirectory())
             layers.InsertRange(0, ReadDirectory(layers, paths.Length == 0 ? format : "", skip));
@@ -36,12 +36,25 @@ internal sealed class ImageFiles(ImageVariables variables, List<string> warnings
         return layers;
     }
 
+    /// <exception cref="ConfigException">The links form a cycle, or one cannot be read.</exception>
+    public static string ResolveLinks(string path)
+    {
+        try
+        {
+            return SymbolicLinks.Resolve(path);
+        }
+        catch (Exception ex) when (GoErrors.IsFileError(ex))
+        {
+            throw new ConfigException($"config: Open failed on {path}. {GoErrors.File("open", path, ex)}", ex);
+        }
+    }
+
     private ConfigLayer[] ReadDirectory(List<ConfigLayer> named, string format, Action<string> skip)
     {
-        HashSet<string> loaded = [.. named.Select(static layer => RealPath.Resolve(layer.FilePath))];
+        HashSet<string> loaded = [.. named.Select(static layer => ResolveLinks(layer.FilePath))];
         ConfigLayer[] added =
         [
-            .. FileSource.Read([_directory], format, skip, exclude: file => loaded.Contains(RealPath.Resolve(file)))
+            .. FileSource.Read([_directory], format, skip, exclude: file => loaded.Contains(ResolveLinks(file)))
                 .Select(static layer => layer with { IsImplicit = true }),
         ];
         if (added.Length > 0 && named.Exists(layer => IsInDirectory(layer.FilePath)))
@@ -55,13 +68,13 @@ internal sealed class ImageFiles(ImageVariables variables, List<string> warnings
 
     private void ReportOmittedFiles(List<ConfigLayer> named)
     {
-        HashSet<string> loaded = [.. named.Select(static layer => RealPath.Resolve(layer.FilePath))];
+        HashSet<string> loaded = [.. named.Select(static layer => ResolveLinks(layer.FilePath))];
         try
         {
             Omitted =
             [
                 .. Directory.EnumerateFiles(_directory)
-                    .Where(file => Path.GetExtension(file) is ".json" or ".hcl" && !loaded.Contains(RealPath.Resolve(file)))
+                    .Where(file => Path.GetExtension(file) is ".json" or ".hcl" && !loaded.Contains(ResolveLinks(file)))
                     .Order(StringComparer.Ordinal),
             ];
             string names = string.Join(", ", Omitted.Select(Path.GetFileName));
@@ -124,5 +137,5 @@ internal sealed class ImageFiles(ImageVariables variables, List<string> warnings
 
     private bool IsInDirectory(string file) =>
         Path.GetDirectoryName(Path.TrimEndingDirectorySeparator(Path.GetFullPath(file))) is { } parent
-        && RealPath.Resolve(parent) == _realDirectory;
+        && ResolveLinks(parent) == _realDirectory;
 }

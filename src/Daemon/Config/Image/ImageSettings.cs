@@ -1,7 +1,6 @@
 using System.Net.NetworkInformation;
 using Consul.Fast.Daemon.Config.Sources;
 using Consul.Fast.Daemon.Config.Templates;
-using Consul.Fast.Daemon.Files;
 
 namespace Consul.Fast.Daemon.Config.Image;
 
@@ -32,7 +31,7 @@ internal sealed class ImageSettings(ImageVariables variables, ConfigEnvironment 
     /// <summary>Returns whether <see cref="AppendTo"/> would have selected another data directory with one more file.</summary>
     public bool WouldMoveDataDirectory(ConfigLayer file) =>
         _usesDefaultDirectory && file.Sets(DataDirKey) && !YieldsToVolume(file)
-        && RealPath.Resolve(GetDataDirectory(file)) != RealPath.Resolve(variables.DataDirectory);
+        && ImageFiles.ResolveLinks(GetDataDirectory(file)) != ImageFiles.ResolveLinks(variables.DataDirectory);
 
     private static string GetDataDirectory(ConfigLayer layer) => (string)layer.Values[DataDirKey]!;
 

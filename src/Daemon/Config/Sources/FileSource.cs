@@ -61,7 +61,7 @@ internal static class FileSource
         }
         catch (Exception e) when (GoErrors.IsFileError(e))
         {
-            throw new ConfigException($"config: Readdir failed on {path}. {path}: {GoErrors.Reason(e, "")}", e);
+            throw new ConfigException($"config: Readdir failed on {path}. {path}: {GoErrors.Reason(e)}", e);
         }
     }
 

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Encodings.Web;
-using Consul.Fast.Net;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Http.Ui;
 
@@ -44,7 +44,7 @@ internal sealed record ProviderFrame(string Page, string Policy)
         }
         catch (Exception ex) when (ex is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            return $"throw {Literal($"the agent cannot read it: {FileErrorText.Describe(ex)}")};";
+            return $"throw {Literal($"the agent cannot read it: {GoErrors.Reason(ex)}")};";
         }
     }
 

@@ -1,6 +1,7 @@
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Net;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Platform;
 using Consul.Fast.Storage.Files;
 using Consul.Fast.Storage.Inspection;
@@ -38,7 +39,7 @@ internal sealed class BackupWriter(ISnapshots snapshots, string temporaryDirecto
         }
         catch (Exception ex) when (ex is IOException or UnauthorizedAccessException or InvalidDataException)
         {
-            return RpcResult<SavedBackup>.Fail(FileErrorText.Describe(ex));
+            return RpcResult<SavedBackup>.Fail(GoErrors.Reason(ex));
         }
         finally
         {
@@ -55,7 +56,7 @@ internal sealed class BackupWriter(ISnapshots snapshots, string temporaryDirecto
         }
         catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
-            BackupLog.NotPruned(logger, path, FileErrorText.Describe(ex));
+            BackupLog.NotPruned(logger, path, GoErrors.Reason(ex));
         }
     }
 

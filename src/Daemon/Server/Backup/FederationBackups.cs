@@ -1,4 +1,5 @@
 using Consul.Fast.Net;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Server.Backup;
 
@@ -56,7 +57,7 @@ internal sealed class FederationBackups
         }
         catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
-            return FileErrorText.Describe(ex);
+            return GoErrors.Reason(ex);
         }
     }
 }

@@ -3,6 +3,7 @@ using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Net;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Files;
 using Microsoft.Extensions.Logging;
@@ -189,7 +190,7 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
         }
         catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
-            BackupLog.NotPruned(_logger, config.Path, FileErrorText.Describe(ex));
+            BackupLog.NotPruned(_logger, config.Path, GoErrors.Reason(ex));
         }
     }
 }

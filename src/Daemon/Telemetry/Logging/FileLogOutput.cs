@@ -1,7 +1,7 @@
 using System.Buffers;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Config.Schema;
-using Consul.Fast.Net;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Daemon.Telemetry.Logging;
@@ -77,7 +77,7 @@ internal sealed class FileLogOutput : ILogOutput
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            error = FileErrorText.Describe(e);
+            error = GoErrors.Reason(e);
         }
 
         return done;
@@ -134,7 +134,7 @@ internal sealed class FileLogOutput : ILogOutput
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            _pruneError = $"old log files cannot be removed: {FileErrorText.Describe(e)}";
+            _pruneError = $"old log files cannot be removed: {GoErrors.Reason(e)}";
         }
     }
 }

@@ -1,5 +1,5 @@
 using System.Text;
-using Consul.Fast.Net;
+using Consul.Fast.Net.GoCompat;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Telemetry.Logging;
@@ -56,7 +56,7 @@ internal sealed class QueuedTextWriter : TextWriter
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
-                error = FileErrorText.Describe(e);
+                error = GoErrors.Reason(e);
                 return 0;
             }
         }

@@ -1,5 +1,5 @@
 using System.Buffers;
-using Consul.Fast.Net;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Telemetry.Logging;
 
@@ -33,7 +33,7 @@ internal sealed class StreamLogOutput(Stream stream, string name = "stdout") : I
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            error = FileErrorText.Describe(e);
+            error = GoErrors.Reason(e);
             return 0;
         }
     }

@@ -1,7 +1,6 @@
 using System.Globalization;
 using Consul.Fast.Daemon.Json.Trees;
 using Consul.Fast.Daemon.Pki.Mesh;
-using Consul.Fast.Net;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Net.Tasks;
@@ -106,7 +105,7 @@ internal sealed class VaultSession(
         }
         catch (Exception ex) when (ex is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            throw new VaultException($"cannot read the Vault auth method's file {path}: {FileErrorText.Describe(ex)}");
+            throw new VaultException($"cannot read the Vault auth method's file {path}: {GoErrors.Reason(ex)}");
         }
     }
 

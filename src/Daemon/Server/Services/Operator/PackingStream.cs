@@ -1,6 +1,6 @@
 using System.IO.Pipelines;
 using Consul.Fast.Consensus;
-using Consul.Fast.Net;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Snapshots;
 using Microsoft.Extensions.Logging;
 
@@ -50,7 +50,7 @@ internal sealed class PackingStream : ForwardStream
         catch (Exception ex)
         {
             ServerLog.SnapshotSaveFailed(logger, ex);
-            failure = new IOException(Failed + FileErrorText.Describe(ex), ex);
+            failure = new IOException(Failed + GoErrors.Reason(ex), ex);
         }
 
         await _pipe.Writer.CompleteAsync(failure);

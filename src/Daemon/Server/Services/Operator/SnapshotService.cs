@@ -6,6 +6,7 @@ using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Server.Leader;
 using Consul.Fast.Daemon.Server.Restore;
 using Consul.Fast.Net;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.Snapshots;
 using Consul.Fast.Storage.State;
@@ -105,7 +106,7 @@ internal sealed class SnapshotService(
         {
             if (state is not null) await state.DisposeAsync();
             ServerLog.SnapshotSaveFailed(logger, ex);
-            return (null, step + FileErrorText.Describe(ex));
+            return (null, step + GoErrors.Reason(ex));
         }
     }
 
@@ -204,7 +205,7 @@ internal sealed class SnapshotService(
         catch (Exception ex) when (ex is IOException or InvalidDataException)
         {
             ServerLog.SnapshotRestoreFailed(logger, ex);
-            return RpcResult<int>.Fail($"{RestoreFailed}failed to restore snapshot: {FileErrorText.Describe(ex)}");
+            return RpcResult<int>.Fail($"{RestoreFailed}failed to restore snapshot: {GoErrors.Reason(ex)}");
         }
 
         // Converting the state to a lower level would also rewrite the content that older servers stored, so all of it needs the level.
