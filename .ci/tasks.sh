@@ -5,7 +5,7 @@ readonly runtime="linux-$(uname -m | sed -e s/x86_64/x64/ -e s/aarch64/arm64/)"
 readonly binary=artifacts/publish/consul-fast
 # Empty on architectures without a static binary.
 readonly static_binary=$([ "$runtime" != linux-x64 ] || echo artifacts/static/consul-fast)
-readonly size_limit=$((66 * 1024 * 1024))
+readonly size_limit=$((72 * 1024 * 1024))
 
 # Style rules are errors of the build; what it does not see is white space.
 check_sources() {

@@ -1,57 +1,43 @@
-using System.Net;
 using System.Text;
+using System.Xml;
 
 namespace Consul.Fast.Daemon.Json.Trees;
 
-/// <summary>
-/// Reads the XML of AWS responses: elements and text, without attributes or a DTD. <c>System.Xml</c> would enlarge the binary considerably.
-/// </summary>
+/// <summary>Reads the elements and text of the XML in AWS responses.</summary>
 internal static class XmlTree
 {
-    private const string CharacterData = "<![CDATA[";
+    private static readonly XmlReaderSettings s_settings = new() { DtdProcessing = DtdProcessing.Prohibit, XmlResolver = null };
 
-    /// <summary>Returns the root element, or null if the text is malformed or truncated.</summary>
+    /// <summary>Returns the root element, or null if the text is malformed, is truncated, or has a DTD.</summary>
     /// <param name="trimsText">Whether to remove the whitespace around an element's text.</param>
     public static DataNode? Parse(ReadOnlySpan<byte> utf8, bool trimsText = true)
     {
-        var document = new DataNode("");
-        var open = new Stack<DataNode>([document]);
+        var open = new Stack<DataNode>([new DataNode("")]);
         var text = new StringBuilder();
-        ReadOnlySpan<char> rest = Encoding.UTF8.GetString(utf8);
-        while (rest.IndexOf('<') is >= 0 and int start)
+        try
         {
-            text.Append(WebUtility.HtmlDecode(rest[..start].ToString()));
-            rest = rest[start..];
-            string terminator = rest.StartsWith(CharacterData, StringComparison.Ordinal) ? "]]>"
-                : rest.StartsWith("<!--", StringComparison.Ordinal) ? "-->" : ">";
-            int end = rest.IndexOf(terminator, StringComparison.Ordinal);
-            if (end < 0) return null;
-            if (terminator == "]]>") text.Append(rest[CharacterData.Length..end]);
-            else if (terminator == ">" && !ReadTag(rest[1..end], open, text, trimsText)) return null;
-            rest = rest[(end + terminator.Length)..];
+            using var reader = XmlReader.Create(new StringReader(Encoding.UTF8.GetString(utf8).TrimStart()), s_settings);
+            while (reader.Read())
+            {
+                if (reader.NodeType == XmlNodeType.Element)
+                {
+                    DataNode element = open.Peek().Add(reader.Name);
+                    if (!reader.IsEmptyElement) open.Push(element);
+                    text.Clear();
+                }
+                else if (reader.NodeType == XmlNodeType.EndElement)
+                {
+                    open.Pop().Text = trimsText ? text.ToString().Trim() : text.ToString();
+                    text.Clear();
+                }
+                else if (reader.NodeType is not (XmlNodeType.Comment or XmlNodeType.ProcessingInstruction)) text.Append(reader.Value);
+            }
+
+            return open.Peek().First;
         }
-
-        return open.Count == 1 && document.Items.Count == 1 ? document.First : null;
-    }
-
-    /// <param name="tag">The text between the angle brackets.</param>
-    /// <param name="text">The text since the previous tag.</param>
-    private static bool ReadTag(ReadOnlySpan<char> tag, Stack<DataNode> open, StringBuilder text, bool trimsText)
-    {
-        if (tag is [] or ['!', ..]) return false;
-        if (tag[0] == '/')
+        catch (XmlException)
         {
-            if (open.Count == 1 || !tag[1..].TrimEnd().SequenceEqual(open.Peek().Name)) return false;
-            open.Pop().Text = trimsText ? text.ToString().Trim() : text.ToString();
+            return null;
         }
-        else if (tag[0] != '?')
-        {
-            int length = tag.IndexOfAny(" \t\r\n/");
-            DataNode element = open.Peek().Add((length < 0 ? tag : tag[..length]).ToString());
-            if (tag[^1] != '/') open.Push(element);
-        }
-
-        text.Clear();
-        return true;
     }
 }
