@@ -36,8 +36,7 @@ internal sealed class GrpcConnection : IDisposable
 
     private GrpcConnection(NetworkStream stream) => _stream = stream;
 
-    /// <param name="prefix">The bytes that select the protocol on a server's RPC port.</param>
-    public static async Task<GrpcConnection> OpenAsync(string host, int port, byte[] prefix)
+    public static async Task<GrpcConnection> OpenAsync(string host, int port)
     {
         var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
@@ -46,7 +45,7 @@ internal sealed class GrpcConnection : IDisposable
             var stream = new NetworkStream(socket, ownsSocket: true);
             await stream.WriteAsync((byte[])
             [
-                .. prefix, .. "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8, .. Frame(SettingsFrame, 0, 0, [0, InitialWindowSetting, .. s_window]),
+                .. "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8, .. Frame(SettingsFrame, 0, 0, [0, InitialWindowSetting, .. s_window]),
                 .. Frame(WindowUpdateFrame, 0, 0, s_window),
             ]);
             var connection = new GrpcConnection(stream);
@@ -62,8 +61,7 @@ internal sealed class GrpcConnection : IDisposable
 
     /// <summary>Runs a call until it ends. If the connection is lost, the status is <see cref="GrpcCode.Unavailable"/>.</summary>
     /// <param name="request">The first framed requests.</param>
-    /// <param name="isLast">Whether no further request follows.</param>
-    public async Task<GrpcStatus> CallAsync(string path, byte[] request, bool isLast, GrpcReceiver receive)
+    public async Task<GrpcStatus> CallAsync(string path, byte[] request, GrpcReceiver receive)
     {
         var call = new Call(receive);
         // Stream IDs must reach the server in ascending order, so the ID is assigned under the write lock.
@@ -71,7 +69,7 @@ internal sealed class GrpcConnection : IDisposable
         int id = _lastStreamId += 2;
         _calls[id] = call;
         byte[] headers = Frame(HeadersFrame, EndHeadersFlag, id, Headers(path));
-        await WriteAndReleaseAsync([.. headers, .. Frame(DataFrame, isLast ? LastFlag : default, id, request)]);
+        await WriteAndReleaseAsync([.. headers, .. Frame(DataFrame, 0, id, request)]);
 
         GrpcStatus status = await await Task.WhenAny(call.Ended.Task, _lost.Task);
         _calls.TryRemove(id, out _);

@@ -16,7 +16,7 @@ internal static class ProxiesRun
         SimulatedProxy[] proxies = [.. Enumerable.Range(0, options.Connections).Select(static i => new SimulatedProxy($"proxy-{i}"))];
         List<Task> streams = [];
         foreach (SimulatedProxy proxy in proxies)
-            streams.Add(FollowAsync(proxy, await GrpcConnection.OpenAsync(options.Host, options.Port, prefix: [])));
+            streams.Add(FollowAsync(proxy, await GrpcConnection.OpenAsync(options.Host, options.Port)));
         Task failed = Task.WhenAny(streams).Unwrap();
 
         await WaitAsync(Task.WhenAll(proxies.Select(static proxy => proxy.Configured)), failed);

@@ -29,7 +29,7 @@ internal sealed class SimulatedProxy(string id)
 
     /// <summary>Runs the proxy's stream until it ends.</summary>
     public Task<GrpcStatus> FollowAsync(GrpcConnection connection) =>
-        connection.CallAsync(Method, Encode(ResourceType.Cluster), isLast: false, Respond);
+        connection.CallAsync(Method, Encode(ResourceType.Cluster), Respond);
 
     /// <summary>Returns the timestamp at which endpoints with this address arrive.</summary>
     public Task<long> ExpectAsync(string address)
