@@ -64,19 +64,12 @@ public sealed class SubscriptionTests : IAsyncLifetime
         using Subscriber late = _port.Subscribe("web", last - 1);
         Assert.Equal($"NewSnapshotToFollow@0 +n1/w1@{last} +n1/w2@{last} EndOfSnapshot@{last}", await late.ReadAsync(4));
 
-        // Nothing shows when the server has received the request. If the next change overtakes it, a snapshot is correct.
-        await Until.True(
-            async () =>
-            {
-                using Subscriber resumed = _port.Subscribe("WEB", Index), other = _port.Subscribe("web");
-                await other.ReadAsync(1);
-                Assert.False(resumed.HasBegun);
-                string id = $"after{Index}";
-                await RegisterAsync(id);
-                Assert.Equal($"+n1/{id}@{Index}", await late.ReadAsync(1));
-                return await resumed.ReadAsync(1) == $"+n1/{id}@{Index}";
-            },
-            static () => "a subscriber resumes without a snapshot");
+        using Subscriber resumed = _port.Subscribe("WEB", last);
+        await Until.True(() => _port.Server.Subscribers == 3, "the server has the subscriber");
+        Assert.False(resumed.HasBegun);
+        await RegisterAsync("w3");
+        Assert.Equal($"+n1/w3@{Index}", await late.ReadAsync(1));
+        Assert.Equal($"+n1/w3@{Index}", await resumed.ReadAsync(1));
     }
 
     [Fact]

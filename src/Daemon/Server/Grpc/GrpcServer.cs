@@ -48,6 +48,9 @@ internal sealed class GrpcServer : IDisposable
     /// <summary>The number of services that have subscribers.</summary>
     public int Services => _subscribe.Services;
 
+    /// <inheritdoc cref="SubscribeMethod.Subscribers"/>
+    public int Subscribers => _subscribe.Subscribers;
+
     /// <summary>
     /// Returns whether new connections are closed. Agents of Consul 1.10 to 1.14 stay on a server that rejects their subscriptions, and
     /// move to another one only if the connection fails.

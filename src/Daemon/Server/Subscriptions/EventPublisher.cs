@@ -17,6 +17,9 @@ internal sealed class EventPublisher(StateStore store, ILogger? logger = null) :
     /// <summary>The number of services that have subscribers.</summary>
     public int Services => Count;
 
+    /// <summary>The number of subscriptions whose starting position is fixed.</summary>
+    public int Subscribers => Queries.Sum(static events => events.Subscribers);
+
     /// <param name="index">The index of the last event that the subscriber received, or 0.</param>
     /// <param name="peer">The cluster peer that the service is imported from; empty for a local service.</param>
     public EventSubscription Subscribe(SubscriptionTopic topic, string service, ulong index, string peer)

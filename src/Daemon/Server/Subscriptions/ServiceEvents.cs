@@ -45,6 +45,14 @@ internal sealed class ServiceEvents(EventPublisher publisher, StateStore store, 
     /// <summary>The reference count, guarded by the publisher's lock.</summary>
     public int Holders { get; set; }
 
+    public int Subscribers
+    {
+        get
+        {
+            lock (Gate) return _subscribers.Count;
+        }
+    }
+
     /// <summary>Creates a subscription. It starts with a snapshot, unless the subscriber already has the latest event.</summary>
     /// <param name="index">The index of the last event that the subscriber received, or 0.</param>
     public EventSubscription Subscribe(ulong index)

@@ -28,6 +28,9 @@ internal sealed class SubscribeMethod(
     /// <summary>The number of services that have subscribers.</summary>
     public int Services => _events.Services;
 
+    /// <inheritdoc cref="EventPublisher.Subscribers"/>
+    public int Subscribers => _events.Subscribers;
+
     /// <summary>Streams the events, and returns the call's final status.</summary>
     public async ValueTask<GrpcStatus> CallAsync(Http2Stream stream, ReadOnlyMemory<byte> message)
     {
