@@ -197,7 +197,7 @@ internal sealed class CommitLedger(SimCluster cluster)
     /// </summary>
     private void CheckLeases(SimServer leader)
     {
-        if (cluster.Servers.Any(server => cluster.Time.Now - server.StartedAt < SimCluster.Timings.Heartbeat)) return;
+        if (cluster.Servers.Any(server => cluster.Time.Now - server.StartedAt < cluster.Shape.Timings.Heartbeat)) return;
         foreach (SimServer other in cluster.Servers.Where(other => other.IsLeader && other.Core.Term < leader.Record.Term))
         {
             if (other.Clock.Now < other.Core.LeaseEnd) throw new InvariantException($"{leader.Id} commits during the lease of {other.Id}");

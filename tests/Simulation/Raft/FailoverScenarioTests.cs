@@ -24,6 +24,10 @@ public class FailoverScenarioTests
     });
 
     [Fact]
+    public void Servers_keep_their_leader_with_dev_mode_timeouts() =>
+        Run(static (cluster, _, _) => AssertStable(cluster, 10), timings: RaftTimings.Development);
+
+    [Fact]
     public void Stalled_followers_are_not_mistaken_for_a_broken_link() => Run((cluster, _, followers) =>
     {
         foreach (SimServer server in followers) server.Writer.StalledUntil = cluster.Time.Now + Seconds(30);
@@ -247,13 +251,13 @@ public class FailoverScenarioTests
         "no other leader has committed an entry");
 
     /// <param name="scenario">Receives the cluster, its leader and the followers.</param>
-    private static void Run(Action<SimCluster, SimServer, SimServer[]> scenario, ulong seeds = SeedsPerShape)
+    private static void Run(Action<SimCluster, SimServer, SimServer[]> scenario, ulong seeds = SeedsPerShape, RaftTimings? timings = null)
     {
-        foreach (string shape in s_shapes)
+        foreach (SimShape shape in s_shapes.Select(SimShape.Parse))
         {
             for (ulong seed = 1; seed <= seeds; seed++)
             {
-                string? failure = new SimRun(seed, SimShape.Parse(shape)).Execute(
+                string? failure = new SimRun(seed, shape with { Timings = timings ?? shape.Timings }).Execute(
                     cluster => scenario(cluster, cluster.Leader!, [.. cluster.Servers.Where(static server => !server.IsLeader)]));
                 if (failure is not null) Assert.Fail(failure);
             }

@@ -8,9 +8,6 @@ namespace Consul.Fast.Simulation.Tests.Raft;
 /// <summary>Simulates a whole cluster and its clients on one thread. Deterministic for a given seed.</summary>
 internal sealed class SimCluster
 {
-    public static readonly RaftTimings Timings = new(
-        TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1), TimeSpan.FromMilliseconds(500), TimeSpan.FromMilliseconds(50));
-
     private const int Clients = 4;
 
     public SimCluster(ulong seed, SimShape shape)

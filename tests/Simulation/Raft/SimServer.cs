@@ -103,7 +103,7 @@ internal sealed partial class SimServer
         if (IsForeign) state = state with { HardState = state.HardState with { IsUnproven = false } };
         // The wall clock only timestamps entries, so a jump between restarts must be harmless.
         DateTime epoch = DateTime.UnixEpoch.AddSeconds(_cluster.Random.Below(1_000_000_000));
-        RaftCoreSettings settings = new(Id, Address, SimCluster.Timings, MaxAppendEntries: 4, _cluster.Random.NextUInt64(), epoch);
+        RaftCoreSettings settings = new(Id, Address, _cluster.Shape.Timings, MaxAppendEntries: 4, _cluster.Random.NextUInt64(), epoch);
         Clock.Restart(TimeSpan.FromMilliseconds(_cluster.Random.Below(100_000)));
         _output.Clear();
         Core = new RaftCore(settings, state, _output);

@@ -1,3 +1,5 @@
+using Consul.Fast.Consensus;
+
 namespace Consul.Fast.Simulation.Tests.Raft;
 
 /// <summary>The cluster topology and features of a simulation run.</summary>
@@ -29,6 +31,10 @@ internal sealed record SimShape(int Voters, int Spares = 0, bool ChangesMembers 
 
     /// <summary>Whether servers decline leadership, as they do before a planned stop.</summary>
     public bool HasStoppingServers { get; init; }
+
+    /// <summary>The timeouts, which are not a part of the shape's name.</summary>
+    public RaftTimings Timings { get; init; } = new(
+        TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1), TimeSpan.FromMilliseconds(500), TimeSpan.FromMilliseconds(50));
 
     public int Servers => Voters + Spares;
 
