@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Consul.Fast.Consensus.Core;
 using Consul.Fast.Consensus.Tests.Fakes;
 
@@ -113,25 +112,5 @@ public class TransferTests
         Assert.Equal(term, cluster[leader].Status.Term);
         Assert.Equal(RaftRole.Leader, cluster[leader].Status.Role);
         Assert.DoesNotContain(cluster.Network.Sent.Skip(requestCount), s => s.Request is VoteRequest);
-    }
-
-    [Fact]
-    [Trait("Suite", "Long")]
-    public async Task A_leader_that_dies_is_replaced_within_two_and_a_half_seconds()
-    {
-        await using MemoryCluster cluster = await MemoryCluster.StartAsync("a", "b", "c");
-        // A stall of the machine can delay any one election, so the test looks for three fast ones in a row.
-        for (int round = 0, fast = 0; fast < 3; round++)
-        {
-            Assert.True(round < 10, "elections take too long");
-            string leader = await cluster.LeaderAsync();
-            long start = Stopwatch.GetTimestamp();
-            cluster.Network.CutOff(leader);
-            await cluster.LeaderAsync([.. cluster.Ids.Where(id => id != leader)]);
-            fast = Stopwatch.GetElapsedTime(start) <= TimeSpan.FromSeconds(2.5) ? fast + 1 : 0;
-            await Until.True(() => cluster[leader].Status.Role != RaftRole.Leader);
-            cluster.Network.Rejoin(leader);
-            await Until.True(() => cluster[leader].Status.LeaderAddress.Length > 0);
-        }
     }
 }

@@ -28,6 +28,15 @@ public class FailoverScenarioTests
         Run(static (cluster, _, _) => AssertStable(cluster, 10), timings: RaftTimings.Development);
 
     [Fact]
+    public void A_leader_that_dies_is_replaced_within_two_and_a_half_seconds() => Run(
+        static (cluster, leader, _) =>
+        {
+            leader.Crash(rejectsQuickly: false);
+            AssertReplaced(cluster, leader, 2.5);
+        },
+        timings: RaftTimings.ForMultiplier(1));
+
+    [Fact]
     public void Stalled_followers_are_not_mistaken_for_a_broken_link() => Run((cluster, _, followers) =>
     {
         foreach (SimServer server in followers) server.Writer.StalledUntil = cluster.Time.Now + Seconds(30);
