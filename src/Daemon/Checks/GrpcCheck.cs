@@ -67,7 +67,8 @@ internal sealed class GrpcCheck : PeriodicCheck
     {
         if (!Dialer.TrySplit(_target, out string host, out int port, out string error)) throw new DialException(error);
         // Like Consul's gRPC library, tunnel through the HTTPS proxy whether or not the check uses TLS.
-        return Connection.OpenAsync(new Route(host, port, Environment.Proxies.For("https", host, port), IsTunnel: true, Tls), deadline);
+        var route = new Route(host, port, Environment.Proxies.For("https", host, port), IsTunnel: true, Tls, Environment.Addresses);
+        return Connection.OpenAsync(route, deadline);
     }
 
     private async Task<string?> CallAsync(Connection connection, CancellationToken deadline)

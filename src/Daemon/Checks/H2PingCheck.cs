@@ -28,7 +28,8 @@ internal sealed class H2PingCheck(CheckEnvironment environment, CheckType type)
         {
             if (!Dialer.TrySplit(Type.H2Ping, out string host, out int port, out string error)) throw new DialException(error);
             ProbeTls? tls = Type.H2PingUseTls is false ? null : Environment.Tls.Create(Type, SslApplicationProtocol.Http2);
-            connection = await Connection.OpenAsync(new Route(host, port, Tls: tls), deadline).ConfigureAwait(false);
+            var route = new Route(host, port, Tls: tls, Policy: Environment.Addresses);
+            connection = await Connection.OpenAsync(route, deadline).ConfigureAwait(false);
             await connection.Stream.WriteAsync(Opening.ToArray(), deadline.Token).ConfigureAwait(false);
             await WaitForAckAsync(connection.Stream, deadline.Token).ConfigureAwait(false);
             Publish(CheckStatus.Passing, "HTTP2 ping was successful");

@@ -42,14 +42,16 @@ internal sealed class HttpCheck : PeriodicCheck
             using ProbeExchange exchange = await Environment.Web.SendAsync(
                 _request, Environment.Tls.Create(Type), followsRedirects: !Type.DisableRedirects, deadline).ConfigureAwait(false);
             ProbeResponse response = exchange.Response;
-            string body = await ReadTailAsync(response, deadline).ConfigureAwait(false);
+            string? body = Environment.ReportsBodies ? await ReadTailAsync(response, deadline).ConfigureAwait(false) : null;
             string status = response.Code is >= 200 and < 300 ? CheckStatus.Passing
                 : response.Code == 429 ? CheckStatus.Warning : CheckStatus.Critical;
-            Publish(status, $"HTTP {_request.Method} {_redactedTarget}: {response.Status} Output: {RedactBody(body, _request.Url)}");
+            Publish(status, body is null
+                ? $"HTTP {_request.Method} {_redactedTarget}: {response.Status}"
+                : $"HTTP {_request.Method} {_redactedTarget}: {response.Status} Output: {RedactBody(body, _request.Url)}");
         }
         catch (ProbeException ex)
         {
-            if (!Stopped) Environment.Logger.HttpRequestFailed(Type.CheckId, ex.Message);
+            if (!Stopped) Environment.ResultLogger.HttpRequestFailed(Type.CheckId, ex.Message);
             Publish(CheckStatus.Critical, ex.Message);
         }
     }

@@ -7,6 +7,11 @@ internal interface ICheckNotifier
 {
     void UpdateCheck(string checkId, string status, string output);
 
+    /// <summary>Reports a run without a result, because <see cref="CheckEnvironment.Addresses"/> excludes its target.</summary>
+    void RejectCheck(string checkId, string reason)
+    {
+    }
+
     /// <summary>Returns whether a check's status is from before an unplanned restart, and no result has confirmed it.</summary>
     bool HasDoubtfulStatus(string checkId) => false;
 }

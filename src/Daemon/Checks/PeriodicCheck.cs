@@ -42,7 +42,7 @@ internal abstract class PeriodicCheck : TimerEntry, IRunningCheck, IThreadPoolWo
         }
 
         _schedule = new RunSchedule(_interval, environment.MinInterval);
-        _handler = new StatusHandler(environment.Notifier, environment.Logger, type);
+        _handler = new StatusHandler(environment.Notifier, environment.ResultLogger, type);
     }
 
     public CheckRun? LastRun
@@ -110,7 +110,8 @@ internal abstract class PeriodicCheck : TimerEntry, IRunningCheck, IThreadPoolWo
     protected abstract Task ProbeAsync(Deadline deadline);
 
     /// <summary>Acquires a resource that is held for the duration of a run. The timeout starts after it is acquired.</summary>
-    protected virtual ValueTask<IDisposable?> AcquireSlotAsync(CancellationToken stop) => default;
+    protected virtual async ValueTask<IDisposable?> AcquireSlotAsync(CancellationToken stop) =>
+        Environment.Slots is { } slots ? await slots.AcquireAsync(stop).ConfigureAwait(false) : null;
 
     /// <summary>Publishes a result unless the check is stopped, because another check may have reused the ID.</summary>
     protected void Publish(string status, string output)
@@ -161,6 +162,10 @@ internal abstract class PeriodicCheck : TimerEntry, IRunningCheck, IThreadPoolWo
         catch (OperationCanceledException) when (_stopped)
         {
             // The check was stopped, so the result is not needed.
+        }
+        catch (AddressNotAllowedException ex)
+        {
+            Environment.Notifier.RejectCheck(Type.CheckId, ex.Message);
         }
 #pragma warning disable CA1031 // An unexpected exception must make the check critical, not crash the agent.
         catch (Exception ex)

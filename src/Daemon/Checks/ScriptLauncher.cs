@@ -19,17 +19,13 @@ internal sealed class ScriptLauncher(int runningMax = ScriptLauncher.RunningMax)
 
     private readonly object _gate = new();
     private readonly Queue<Order> _orders = new();
-    private readonly SemaphoreSlim _slots = new(runningMax);
+    private readonly RunSlots _slots = new(runningMax);
     private int _threads;
     private int _idle;
     private bool _disposed;
 
     /// <summary>Waits for a slot to run a command. Dispose the result to release the slot.</summary>
-    public async ValueTask<IDisposable> AcquireSlotAsync(CancellationToken stop)
-    {
-        await _slots.WaitAsync(stop).ConfigureAwait(false);
-        return new Slot(_slots);
-    }
+    public ValueTask<IDisposable> AcquireSlotAsync(CancellationToken stop) => _slots.AcquireAsync(stop);
 
     /// <summary>Starts a command. Returns an error message if it cannot be started.</summary>
     /// <param name="notEnded">Called with the error if the command cannot be killed.</param>
@@ -110,10 +106,5 @@ internal sealed class ScriptLauncher(int runningMax = ScriptLauncher.RunningMax)
         public CancellationToken Stop { get; } = stop;
 
         public Action<string> NotEnded { get; } = notEnded;
-    }
-
-    private sealed class Slot(SemaphoreSlim slots) : IDisposable
-    {
-        public void Dispose() => slots.Release();
     }
 }

@@ -40,6 +40,8 @@ internal sealed record AgentConfig
 
     public CheckConfig Checks { get; init; } = new();
 
+    public ExternalCheckConfig ExternalChecks { get; init; } = new();
+
     public GossipConfig Gossip { get; init; } = new();
 
     public JoinConfig Join { get; init; } = new();

@@ -4,6 +4,7 @@ using Consul.Fast.Daemon.Agent.Certificates;
 using Consul.Fast.Daemon.Agent.Execution;
 using Consul.Fast.Daemon.Audit;
 using Consul.Fast.Daemon.AutoJoin;
+using Consul.Fast.Daemon.Checks.External;
 using Consul.Fast.Daemon.Client;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
@@ -67,6 +68,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
     private readonly AgentWatches _watches;
     private readonly CoordinateSender? _coordinates;
     private readonly RemoteExecution? _execution;
+    private readonly ExternalCheckHost? _externalChecks;
     private ConfigWatch? _files;
     private readonly AgentCertificate? _certificate;
     private readonly CaRootsWatcher? _trust;
@@ -122,6 +124,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
             config.Node.Name, _local.Agent.State.Services, _execution is null ? null : _execution.Take, _logger);
         _pools.Announcements.UserEventFired += events.Take;
         _coordinates = config.Node.DisableCoordinates ? null : CreateCoordinateSender(services, callers);
+        _externalChecks = config.ExternalChecks.Enabled ? CreateExternalChecks(services) : null;
         _history = config.Ui.IsServed ? new AgentHistory(context.Time, Progress, ServerOutages.CreateTracker(server, context.Time)) : null;
         Routes = ApiRoutes.Create(
             services, _caches, _local.Agent, _tokens, callers, events, this, () => _config, _history, context, server?.Sampler,
@@ -179,6 +182,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         await _join.JoinAtStartAsync(cancellation);
         _local.Start();
         _coordinates?.Start();
+        _externalChecks?.Start();
         _certificate?.Start();
         _trust?.Start();
         _files?.Start();
@@ -235,7 +239,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
     async Task<IReadOnlyList<StatGroup>> IAgentControl.StatsAsync() =>
     [
         .. _role.GetStats(), .. await _pools.StatsAsync(), .. SettingStats.Get(_config, _reloadError), .. _join.GetStats(),
-        .. _dns.GetStats(),
+        .. _dns.GetStats(), .. _externalChecks?.GetStats() ?? [],
     ];
 
     /// <summary>Applies the reloadable settings, or returns the error and changes nothing.</summary>
@@ -366,6 +370,10 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         return new CoordinateSender(_pools.Lan, servers, options, () => _tokens.Agent, callers, _context.Time, _logger);
     }
 
+    private ExternalCheckHost CreateExternalChecks(RpcServices servers) => new(() => _config, new ExternalCheckContext(
+        servers, () => _config.ExternalChecks.Token is { Length: > 0 } token ? token : _tokens.Agent, _timers, _context.Metrics,
+        _context.Logging.CreateLogger("agent.external_checks")));
+
     /// <summary>Creates the client's certificate manager, or returns null if the certificate is not issued by the servers.</summary>
     private AgentCertificate? CreateCertificate(ClientNode client)
     {
@@ -438,6 +446,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         ProcessLog.ShuttingDown(_logger);
         Server?.StopWaitingForDisk();
         _files?.Dispose();
+        if (_externalChecks is not null) await _externalChecks.DisposeAsync();
         await _certificates.DisposeAsync();
         _watches.Dispose();
         _history?.Dispose();

@@ -10,6 +10,7 @@ namespace Consul.Fast.Daemon.Json;
 /// <summary>Encodes records in the JSON format of Consul's HTTP API.</summary>
 [JsonWriters(typeof(CheckServiceNode), typeof(ServiceInstance), typeof(NodeServices), typeof(NodeServiceList), typeof(Session))]
 [JsonWriters(typeof(AgentService), typeof(AgentServiceRegistration))]
+[JsonWriters(typeof(CatalogRegistration), typeof(ExternalCheckHolder))]
 [JsonWriters(typeof(ManualVirtualIpsResult))]
 [JsonWriters(typeof(HealthResync), typeof(HealthChange))]
 [JsonWriters(typeof(DatacenterMap), typeof(TxnResponse), typeof(KeyringResponse))]

@@ -6,7 +6,9 @@ namespace Consul.Fast.Daemon.Outbound;
 /// <param name="Proxy">Null for a direct connection.</param>
 /// <param name="IsTunnel">Whether to tunnel through the proxy. Otherwise the request is sent to the proxy with an absolute URL.</param>
 /// <param name="Tls">Null for no TLS.</param>
-internal readonly record struct Route(string Host, int Port, ProbeUrl? Proxy = null, bool IsTunnel = false, ProbeTls? Tls = null);
+/// <param name="Policy">Limits the addresses that are dialed; null for no limit. It cannot limit what a proxy dials.</param>
+internal readonly record struct Route(
+    string Host, int Port, ProbeUrl? Proxy = null, bool IsTunnel = false, ProbeTls? Tls = null, AddressPolicy? Policy = null);
 
 /// <summary>An open connection to a check's target, either direct or through a proxy, and optionally using TLS.</summary>
 internal sealed class Connection : IDisposable
@@ -93,7 +95,7 @@ internal sealed class Connection : IDisposable
         (string host, int port) = route.Proxy is null ? (route.Host, route.Port) : (route.Proxy.HostName, route.Proxy.Port);
         try
         {
-            Socket socket = await Dialer.ConnectAsync(host, port, dialling).ConfigureAwait(false);
+            Socket socket = await Dialer.ConnectAsync(host, port, dialling, route.Policy).ConfigureAwait(false);
             return new Connection(socket, $"tcp {socket.LocalEndPoint}->{Dialer.GetRemoteEndPoint(socket)}");
         }
         catch (DialException ex) when (route.Proxy is not null)

@@ -40,13 +40,17 @@ internal static class Dialer
     }
 
     /// <summary>Connects to a host before the deadline. Throws <see cref="DialException"/>.</summary>
-    public static async Task<Socket> ConnectAsync(string host, int port, Deadline deadline)
+    /// <param name="policy">Limits the addresses that are dialed; null for no limit.</param>
+    public static async Task<Socket> ConnectAsync(string host, int port, Deadline deadline, AddressPolicy? policy = null)
     {
         if (port > ushort.MaxValue) throw new DialException($"dial tcp: address {port}: invalid port");
         // An empty host means localhost.
-        if (host.Length == 0) return await ConnectAsync([new(IPAddress.Loopback, port)], deadline, $":{port}").ConfigureAwait(false);
-        IReadOnlyList<IPAddress> addresses = await ResolveAsync(host, deadline.Token).ConfigureAwait(false);
-        return await ConnectAsync([.. addresses.Select(address => new IPEndPoint(address, port))], deadline).ConfigureAwait(false);
+        string? name = host.Length == 0 ? $":{port}" : null;
+        IReadOnlyList<IPAddress> addresses = host.Length == 0 ? [IPAddress.Loopback]
+            : await ResolveAsync(host, deadline.Token, policy is null ? null : NameResolver.ExternalChecks).ConfigureAwait(false);
+        // The policy sees the resolved addresses, because a second lookup could return others.
+        if (policy is not null) addresses = policy.Filter(name ?? host, addresses);
+        return await ConnectAsync([.. addresses.Select(address => new IPEndPoint(address, port))], deadline, name).ConfigureAwait(false);
     }
 
     /// <summary>Connects to the first address that accepts. If all fail, throws the first address's error.</summary>
@@ -128,13 +132,15 @@ internal static class Dialer
         _ => new SocketException((int)error).Message.ToLowerInvariant(),
     };
 
-    internal static async Task<IReadOnlyList<IPAddress>> ResolveAsync(string host, CancellationToken deadline)
+    /// <param name="resolver">Null for the resolver of local checks.</param>
+    internal static async Task<IReadOnlyList<IPAddress>> ResolveAsync(
+        string host, CancellationToken deadline, NameResolver? resolver = null)
     {
         try
         {
             // The system resolver parses short and octal forms as IP addresses, but Consul treats them as host names.
             if (HostPort.IsLooseIp(host)) throw new DialException($"dial tcp: lookup {host}: no such host");
-            NameLookupResult result = await NameResolver.Checks.ResolveAsync(host, deadline).ConfigureAwait(false);
+            NameLookupResult result = await (resolver ?? NameResolver.Checks).ResolveAsync(host, deadline).ConfigureAwait(false);
             return result.Error is null ? result.Addresses : throw new DialException($"dial tcp: {result.Error}");
         }
         catch (OperationCanceledException error)

@@ -9,7 +9,8 @@ internal sealed class ProbeException(string message, Exception? inner = null) : 
 /// Sends the HTTP requests of checks. Each request uses a new connection, because every check run must prove that the target accepts
 /// connections.
 /// </summary>
-internal sealed class ProbeClient(ProxySettings proxies)
+/// <param name="policy">Limits the addresses of all requests, including those that follow a redirect; null for no limit.</param>
+internal sealed class ProbeClient(ProxySettings proxies, AddressPolicy? policy = null)
 {
     /// <summary>Sends a request and follows redirects. Throws <see cref="ProbeException"/>.</summary>
     /// <returns>The response and its connection. The caller must dispose it.</returns>
@@ -43,7 +44,7 @@ internal sealed class ProbeClient(ProxySettings proxies)
         {
             bool isSecure = url.Scheme == "https";
             ProbeUrl? proxy = proxies.For(url.Scheme, url.HostName, url.Port);
-            var route = new Route(url.HostName, url.Port, proxy, IsTunnel: isSecure, isSecure ? tls : null);
+            var route = new Route(url.HostName, url.Port, proxy, IsTunnel: isSecure, isSecure ? tls : null, policy);
             // The proxy sees the request only if it forwards the request itself rather than tunneling.
             string? credentials = proxy is null || isSecure || proxy.Scheme == "socks5" ? null : proxy.Credentials ?? "";
             Connection connection = await Connection.OpenAsync(route, deadline).ConfigureAwait(false);

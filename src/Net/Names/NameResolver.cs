@@ -32,6 +32,9 @@ public sealed class NameResolver
     /// <summary>The resolver for health checks, which have many names, any of which may be unresponsive.</summary>
     public static NameResolver Checks { get; } = new("checks", threads: 64);
 
+    /// <summary>The resolver for the checks of nodes without an agent, whose names other hosts' users choose.</summary>
+    public static NameResolver ExternalChecks { get; } = new("external checks", threads: 64);
+
     /// <summary>The resolver for join addresses and other agents.</summary>
     public static NameResolver Cluster { get; } = new("cluster", threads: 16);
 

@@ -48,7 +48,7 @@ internal sealed class DemoCluster : IAsyncDisposable
     private async Task PrepareAsync(DemoDatacenter datacenter, int number, DemoWait wait)
     {
         await wait.RetryAsync(async token => await datacenter.FindLeaderAsync(token) is null ? $"{datacenter.Name} has no leader" : null);
-        await RemoteSampleData.WriteAsync(datacenter.Leader!.Node, number, wait);
+        await RemoteSampleData.WriteAsync(datacenter.Leader!.Node, datacenter.Servers[0].Node, number, wait);
         await Task.WhenAll(Agents.Select(agent => wait.RetryAsync(token => CheckCatalogAsync(agent, datacenter, token))));
     }
 

@@ -1,5 +1,6 @@
 using System.Net;
 using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Net.Transport;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -13,12 +14,15 @@ internal sealed class RemoteSampleData(DemoNode server, int datacenterNumber, Rp
     private readonly RpcServerAddress _address =
         new(server.Datacenter, server.Name, IPEndPoint.Parse(server.RpcAddress), ProtocolVersion: 2);
 
-    public static async Task WriteAsync(DemoNode server, int datacenterNumber, DemoWait wait)
+    /// <param name="target">The server that the external check connects to.</param>
+    public static async Task WriteAsync(DemoNode server, DemoNode target, int datacenterNumber, DemoWait wait)
     {
         using var timers = new TimerWheel(TimeProvider.System);
         var settings = new RpcPoolSettings { Datacenter = server.Datacenter };
         await using var pool = new RpcPool(new RpcDialer(new TcpDialer()), settings, timers, NullLogger.Instance);
-        await new RemoteSampleData(server, datacenterNumber, pool, wait).WriteAsync();
+        var data = new RemoteSampleData(server, datacenterNumber, pool, wait);
+        await data.WriteAsync();
+        await data.CallAsync(CatalogMethods.Register, DemoExternalService.CreateRegistration(target));
     }
 
     protected override Task CallAsync<TRequest, TReply>(ServiceMethod<TRequest, TReply> method, TRequest request) =>

@@ -53,6 +53,9 @@ internal sealed class AgentInfo(JsonElement root)
     /// <summary>Why deregistrations or changes of maintenance mode are not stored; empty if all are.</summary>
     public string PendingChangesError { get; } = GetStat(root, "data_dir", "pending_changes");
 
+    /// <summary>Why the agent cannot run external checks; empty if it can, or has not enabled them.</summary>
+    public string ExternalCheckError { get; } = GetStat(root, "external_checks", "error");
+
     /// <summary>The local registrations that the catalog rejects.</summary>
     public (string Name, string Reason)[] Rejections { get; } =
         [.. root.Field("Stats").Members("catalog_refuses").Select(static each => (each.Name, each.Value.Text()))];

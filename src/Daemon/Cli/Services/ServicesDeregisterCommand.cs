@@ -9,11 +9,13 @@ namespace Consul.Fast.Daemon.Cli.Services;
 internal sealed class ServicesDeregisterCommand : ClientCommand
 {
     private readonly Flag<string> _id;
+    private readonly Flag<string> _node;
 
     public ServicesDeregisterCommand()
         : base(ClientFlagSets.Server | ClientFlagSets.Namespace)
     {
         _id = Flags.String("id", "The instance to remove. If it was registered without an ID, this is its name.");
+        _node = Flags.String("node", "Removes the instances from this node without an agent, as \"services register -node\" added them.");
     }
 
     public override string Name => "services deregister";
@@ -32,6 +34,7 @@ internal sealed class ServicesDeregisterCommand : ClientCommand
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
     {
+        if (_node is { IsSet: true, Value: "" }) return context.Fail("-node must name a node without an agent.");
         bool one = _id.Value.Length > 0;
         if (arguments.Length == 0 && !one) return context.Fail("Service deregistration requires at least one argument or -id.");
         if (arguments.Length > 0 && one) return context.Fail("Service deregistration requires arguments or -id, not both.");
@@ -49,14 +52,19 @@ internal sealed class ServicesDeregisterCommand : ClientCommand
         }
     }
 
-    private static async Task<int> DeregisterAsync(IReadOnlyList<ServiceDefinition> services, ConsulClient client, CommandContext context)
+    private async Task<int> DeregisterAsync(IReadOnlyList<ServiceDefinition> services, ConsulClient client, CommandContext context)
     {
+        ExternalNode? node = _node.IsSet ? await ExternalNode.ReadAsync(client, _node.Value) : null;
         foreach (ServiceDefinition service in services)
         {
             string id = service.Id.Length > 0 ? service.Id : service.Name;
-            Reply reply = await client.PutAsync("/v1/agent/service/deregister/" + QueryText.EscapePath(id));
-            // Consul also says "registering" and prints the name here. Scripts may depend on that text.
-            if (reply.Error is not null) return context.Fail($"Error registering service \"{service.Name}\": {reply.Error}");
+            if (node is not null) await node.DeregisterAsync(id);
+            else if ((await client.PutAsync("/v1/agent/service/deregister/" + QueryText.EscapePath(id))).Error is { } error)
+            {
+                // Consul also says "registering" and prints the name here. Scripts may depend on that text.
+                return context.Fail($"Error registering service \"{service.Name}\": {error}");
+            }
+
             context.Out.WriteLine($"Deregistered service: {id}");
         }
 

@@ -15,6 +15,8 @@ internal sealed class ServicesRegisterCommand : ClientCommand
     private readonly Flag<string> _kind;
     private readonly Flag<SortedDictionary<string, string>> _meta;
     private readonly Flag<string> _name;
+    private readonly Flag<string> _node;
+    private readonly Flag<SortedDictionary<string, string>> _nodeMeta;
     private readonly Flag<long> _port;
     private readonly Flag<string> _socket;
     private readonly Flag<SortedDictionary<string, string>> _taggedAddresses;
@@ -29,6 +31,9 @@ internal sealed class ServicesRegisterCommand : ClientCommand
         _kind = Flags.String("kind", "Marks the instance as a part of the mesh, such as mesh-gateway. Omit it for an application.");
         _meta = Flags.Map("meta", "Stores this `key=value` with the instance. Repeat it for several pairs.");
         _name = Flags.String("name", "The name by which clients find the service. Required without files.");
+        _node = Flags.String("node", "Registers the instances in the catalog, on this node without an agent. A new node is created.");
+        _nodeMeta = Flags.Map("node-meta",
+            "With -node, stores this `key=value` with the node. Repeat it for several pairs. A new node defaults to external-node=true.");
         _port = Flags.Int("port", "The port on which the instance listens.");
         _socket = Flags.String("socket", "The Unix socket on which the instance listens, instead of an address and port.");
         _taggedAddresses = Flags.Map("tagged-address",
@@ -47,6 +52,11 @@ internal sealed class ServicesRegisterCommand : ClientCommand
           to the catalog. Describe one instance with -name and further flags, or pass
           HCL or JSON files with "service" blocks, as in the agent's configuration. Only
           files can define checks and sidecars.
+
+          With -node, the instances belong to a node without an agent, such as a managed
+          database. An agent that enables external_checks runs their checks.
+
+              $ consul-fast services register -node=managed-db postgres.hcl
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
@@ -56,8 +66,10 @@ internal sealed class ServicesRegisterCommand : ClientCommand
             return context.Fail($"Invalid Tagged Address: {error}");
         }
 
+        if (_node.Value.Length == 0 && (_node.IsSet || _nodeMeta.IsSet)) return context.Fail("-node must name a node without an agent.");
         bool flags = _name.Value.Length > 0;
-        string[] specified = [.. Flags.All.Where(static flag => flag is { IsSet: true, Shared: false, Name: not ("namespace" or "name") })
+        string[] specified = [.. Flags.All
+            .Where(static flag => flag is { IsSet: true, Shared: false, Name: not ("namespace" or "name" or "node" or "node-meta") })
             .Select(static flag => "-" + flag.Name)];
         if (arguments.Length == 0 && !flags)
         {
@@ -76,7 +88,11 @@ internal sealed class ServicesRegisterCommand : ClientCommand
             IReadOnlyList<ServiceDefinition> services =
                 flags ? [FromFlags(addresses)] : ServiceFiles.Load(arguments, "registered", context);
             using ConsulClient? client = Connect(context);
-            return client is null ? ExitCode.Error : await RegisterAsync(services, client, context);
+            if (client is null) return ExitCode.Error;
+            if (!_node.IsSet) return await RegisterAsync(services, client, context);
+            ExternalNode node = await ExternalNode.ReadAsync(client, _node.Value);
+            await node.RegisterAsync(services, SortedMap<string>.Create(_nodeMeta.Value), name => ReportRegistered(name, context));
+            return ExitCode.Success;
         }
         catch (ConfigException wrong)
         {
@@ -91,11 +107,13 @@ internal sealed class ServicesRegisterCommand : ClientCommand
             using var body = new ByteArrayContent(Encode(service));
             Reply reply = await client.PutAsync("/v1/agent/service/register", body: body);
             if (reply.Error is not null) return context.Fail($"Error registering service \"{service.Name}\": {reply.Error}");
-            context.Out.WriteLine($"Registered service: {service.Name}");
+            ReportRegistered(service.Name, context);
         }
 
         return ExitCode.Success;
     }
+
+    private static void ReportRegistered(string name, CommandContext context) => context.Out.WriteLine($"Registered service: {name}");
 
     private static byte[] Encode(ServiceDefinition service) =>
         JsonBytes.Encode(json => RecordJson.Write(json, AgentServiceRegistration.From(service)));

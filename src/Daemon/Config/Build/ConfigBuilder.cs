@@ -55,6 +55,7 @@ internal sealed class ConfigBuilder
             SnapshotSchedule = sections.SnapshotSchedule(),
             KvReplication = KvReplicationSection.Read(_reader),
             Checks = sections.Checks(),
+            ExternalChecks = ExternalCheckSection.Read(_reader),
             Gossip = sections.Gossip(),
             Join = sections.Join(version),
             Tls = sections.Tls(),

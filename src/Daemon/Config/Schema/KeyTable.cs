@@ -6,6 +6,6 @@ internal static partial class KeyTable
     public static IReadOnlyList<ConfigKey> All() =>
     [
         .. AgentKeys, .. NetworkKeys, .. InterfacesKeys, .. AclKeys, .. DefinitionsKeys, .. MeshKeys, .. FixedKeys, .. NewerKeys,
-        .. LaterKeys, .. OwnKeys,
+        .. LaterKeys, .. OwnKeys, .. ExternalCheckKeys,
     ];
 }
