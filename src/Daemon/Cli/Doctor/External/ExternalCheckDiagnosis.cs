@@ -14,7 +14,7 @@ internal sealed class ExternalCheckDiagnosis(DoctorClient client, Diagnosis diag
     /// <summary>The check that consul-esm maintains for the nodes that it pings.</summary>
     private const string PingCheckId = "externalNodeHealth";
 
-    /// <param name="catalog">The response of <c>/v1/internal/ui/nodes</c>, which the caller has validated.</param>
+    /// <param name="catalog">The response of <c>/v1/internal/ui/nodes</c>.</param>
     /// <param name="agent">Null if the token may not read the agent.</param>
     public async Task RunAsync(Reply catalog, AgentInfo? agent)
     {
@@ -24,23 +24,28 @@ internal sealed class ExternalCheckDiagnosis(DoctorClient client, Diagnosis diag
                 Areas.Services, $"{agent.Node} cannot run external checks: {agent.ExternalCheckError}. Check external_checks.token");
         }
 
-        if (!catalog.TryRead(ReadNodes, out CatalogNode[]? nodes, out _)) return;
+        if (!catalog.TryRead(ReadNodes, out CheckedNode[]? nodes, out string error))
+        {
+            diagnosis.MarkUnknown([Areas.Services], error);
+            return;
+        }
+
         bool hasEsm = nodes.Any(static node => node.RunsEsm);
-        CatalogNode[] external = [.. nodes.Where(static node => !node.HasAgent)];
+        CheckedNode[] external = [.. nodes.Where(static node => !node.HasAgent)];
         if (!hasEsm) ReportPings([.. external.Where(static node => node.HasPingCheck)]);
-        CatalogNode[] waiting =
+        CheckedNode[] waiting =
             [.. external.Where(node => node.Definitions.Length > 0 && !(hasEsm && node.Matches(ExternalCheckConfig.DefaultNodeMeta)))];
         if (waiting.Length > 0) await CheckDefinitionsAsync(waiting);
     }
 
-    private async Task CheckDefinitionsAsync(CatalogNode[] nodes)
+    private async Task CheckDefinitionsAsync(CheckedNode[] nodes)
     {
         Reply reply = await client.GetAsync("/v1/kv/" + GroupLock.KeyPrefix, new QueryText().Add("recurse").Add("stale"));
         ExternalCheckHolder[] holders = reply.TryRead(ReadHolders, out ExternalCheckHolder[]? found, out _) ? found : [];
         foreach (ExternalCheckHolder holder in holders.Where(static holder => holder.Problem.Length > 0))
             diagnosis.AddWarning(Areas.Services, $"{holder.Node} cannot update all external checks: {holder.Problem}");
 
-        ILookup<int, CatalogNode> byGroups = nodes.ToLookup(node => Math.Min(2, holders.Count(holder => node.Matches(holder.NodeMeta))));
+        ILookup<int, CheckedNode> byGroups = nodes.ToLookup(node => Math.Min(2, holders.Count(holder => node.Matches(holder.NodeMeta))));
         // Without permission, the list is empty, and only our own servers report that it was filtered.
         bool mayBeHidden = holders.Length == 0 && (reply.IsFilteredByAcls || reply.Status is not (200 or 404));
         Report(
@@ -63,7 +68,7 @@ internal sealed class ExternalCheckDiagnosis(DoctorClient client, Diagnosis diag
         }
     }
 
-    private void ReportPings(CatalogNode[] nodes)
+    private void ReportPings(CheckedNode[] nodes)
     {
         if (nodes.Length == 0) return;
         diagnosis.AddWarning(
@@ -93,10 +98,10 @@ internal sealed class ExternalCheckDiagnosis(DoctorClient client, Diagnosis diag
     private static SortedMap<string> ReadPairs(JsonElement item, string name) =>
         SortedMap<string>.Create(item.Members(name).Select(static pair => KeyValuePair.Create(pair.Name, pair.Value.Text())));
 
-    private static CatalogNode[] ReadNodes(JsonElement root) =>
+    private static CheckedNode[] ReadNodes(JsonElement root) =>
         [.. root.Items().Where(static item => item.Text("PeerName").Length == 0).Select(ReadNode)];
 
-    private static CatalogNode ReadNode(JsonElement item)
+    private static CheckedNode ReadNode(JsonElement item)
     {
         JsonElement[] checks = [.. item.Items("Checks")];
         bool hasAgent = HasCheck(ExternalDefinition.AgentCheckId);
@@ -106,7 +111,7 @@ internal sealed class ExternalCheckDiagnosis(DoctorClient client, Diagnosis diag
                 .Where(static check => ExternalDefinition.NeedsRunner(check.Definition)),
         ];
         bool runsEsm = item.Items("Services").Any(each => each.Text("Service") == ExternalDefinition.EsmService && IsPassing(each));
-        return new CatalogNode(item.Text("Node"), ReadPairs(item, "Meta"), hasAgent, HasCheck(PingCheckId), runsEsm, definitions);
+        return new CheckedNode(item.Text("Node"), ReadPairs(item, "Meta"), hasAgent, HasCheck(PingCheckId), runsEsm, definitions);
 
         bool HasCheck(string id) => checks.Any(check => check.Text("CheckID") == id);
 
@@ -116,7 +121,7 @@ internal sealed class ExternalCheckDiagnosis(DoctorClient client, Diagnosis diag
     }
 
     /// <param name="Definitions">The checks that need something other than the node's own agent to run them.</param>
-    private sealed record CatalogNode(
+    private sealed record CheckedNode(
         string Name, SortedMap<string> Meta, bool HasAgent, bool HasPingCheck, bool RunsEsm, HealthCheck[] Definitions)
     {
         public bool Matches(SortedMap<string> pairs) =>

@@ -1,0 +1,95 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text.Json;
+using Consul.Fast.Tests.Harness;
+
+namespace Consul.Fast.EndToEnd.Tests;
+
+/// <summary>Services without an agent, from <c>services register -node</c> to DNS and <c>doctor</c>.</summary>
+public sealed class ExternalCheckTests : IDisposable
+{
+    private const string Enabled = """
+        {"external_checks":{"enabled":true,"allowed_networks":["127.0.0.1/32"]},
+         "telemetry":{"prometheus_retention_time":"1m","disable_hostname":true}}
+        """;
+
+    private readonly TcpListener _target = new(IPAddress.Loopback, 0);
+
+    public ExternalCheckTests() => _target.Start();
+
+    public void Dispose() => _target.Dispose();
+
+    [Fact]
+    public async Task Service_from_a_file_is_checked_and_keeps_its_status_when_it_is_registered_again()
+    {
+        using Agent agent = await Agent.StartRegisteredAsync(new AgentOptions { Config = Enabled });
+        string file = await WriteServiceAsync(agent, $"tcp = \"{_target.LocalEndpoint}\"");
+
+        Assert.Equal(new CommandResult(0, "Registered service: postgres\n", ""), await agent.Run("services", "register", "-node=db", file));
+        await Until.True(async () => await CountInDnsAsync(agent) == 1, "the service in DNS");
+        ulong index = (await ReadCheckAsync(agent)).GetProperty("ModifyIndex").GetUInt64();
+        Assert.Equal(0, (await agent.Run("services", "register", "-node=db", file)).Exit);
+        Assert.Equal(index, (await ReadCheckAsync(agent)).GetProperty("ModifyIndex").GetUInt64());
+        Assert.StartsWith("OK", (await agent.Run("doctor", "-only=services")).Out);
+        await Until.True(
+            async () => (await agent.Api.Get("/v1/agent/metrics?format=prometheus")).Text.Contains("consul_external_checks_running 1\n", StringComparison.Ordinal),
+            "the gauge");
+
+        _target.Stop();
+        await Until.True(async () => await CountInDnsAsync(agent) == 0, "the service to leave DNS");
+        Assert.Equal("Deregistered service: postgres\n", (await agent.Run("services", "deregister", "-node=db", file)).Out);
+        Assert.Empty((await agent.Api.Get("/v1/health/node/db")).Json.EnumerateArray());
+        Assert.Contains("has no service with the ID \"postgres\"", (await agent.Run("services", "deregister", "-node=db", file)).Error);
+    }
+
+    [Fact]
+    public async Task Proxy_of_the_agent_is_not_used()
+    {
+        // Requests to loopback bypass a proxy anyway. Directly or through the proxy, this URL leads only to the listener.
+        string url = $"http://0.0.0.0:{((IPEndPoint)_target.LocalEndpoint).Port}/";
+        using Agent agent = await Agent.StartRegisteredAsync(
+            new AgentOptions { Config = Enabled, Environment = new() { ["HTTP_PROXY"] = $"http://{_target.LocalEndpoint}", ["NO_PROXY"] = "none" } });
+
+        Assert.Equal(0, (await agent.Run("services", "register", "-node=db", await WriteServiceAsync(agent, $"http = \"{url}\""))).Exit);
+
+        await Until.True(async () => (await ReadCheckAsync(agent)).GetProperty("Output").GetString() != "", "an output");
+        Assert.Contains("because 0.0.0.0 is outside allowed_networks", (await agent.Run("doctor", "-only=services")).Out);
+        Assert.False(_target.Pending());
+    }
+
+    [Fact]
+    public async Task Command_rejects_what_cannot_run_and_doctor_reports_that_nothing_runs_the_rest()
+    {
+        using Agent agent = await Agent.StartRegisteredAsync();
+        string tcp = $"tcp = \"{_target.LocalEndpoint}\"";
+        (string Node, string Check, string Error)[] cases =
+        [
+            (agent.Name, tcp, "has an agent"),
+            ("", tcp, "-node must name a node"),
+            ("db", "args = [\"true\"]", "only HTTP, TCP, gRPC and H2PING"),
+            ("db", $"{tcp} failures_before_critical = 3", "cannot have thresholds"),
+            ("db", $"h2ping = \"{_target.LocalEndpoint}\" h2ping_use_tls = false", "always uses TLS"),
+        ];
+        foreach ((string node, string check, string error) in cases)
+            Assert.Contains(error, (await agent.Run("services", "register", $"-node={node}", await WriteServiceAsync(agent, check))).Error);
+        Assert.Contains("needs an address", (await agent.Run("services", "register", "-node=db", "-name=postgres")).Error);
+        Assert.Equal("null", (await agent.Api.Get("/v1/catalog/node/db")).Text.Trim());
+
+        Assert.Equal(0, (await agent.Run("services", "register", "-node=db", "-node-meta=zone=dmz", await WriteServiceAsync(agent, tcp))).Exit);
+
+        Assert.Equal("""{"zone":"dmz"}""", (await agent.Api.Get("/v1/catalog/node/db")).Json.GetProperty("Node").GetProperty("Meta").GetRawText());
+        Assert.Contains("no agent runs the check \"service:postgres\" on db", (await agent.Run("doctor", "-only=services")).Out);
+    }
+
+    private static async Task<string> WriteServiceAsync(Agent agent, string check)
+    {
+        string file = Path.Combine(agent.Folder, "postgres.hcl");
+        await File.WriteAllTextAsync(file, $$"""service { name = "postgres" address = "127.0.0.1" check { {{check}} interval = "1s" } }""");
+        return file;
+    }
+
+    private static async Task<JsonElement> ReadCheckAsync(Agent agent) => (await agent.Api.Get("/v1/health/checks/postgres")).Json[0];
+
+    private static async Task<int> CountInDnsAsync(Agent agent) =>
+        (await DnsClient.QueryAsync(agent.DnsPort, "postgres.service.consul", "A")).Answers.Length;
+}
