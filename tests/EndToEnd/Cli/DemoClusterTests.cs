@@ -32,6 +32,8 @@ public sealed class DemoClusterTests
         Assert.Equal(2, (await DnsClient.QueryAsync(demo.BasePort + 1, "api.service.dc2.consul", "A")).Answers.Length);
         (await demo.Api.Get("/ui/")).Expect(200);
         await Until.True(async () => (await demo.Api.Get("/v1/connect/intentions?dc=dc2")).Json.GetArrayLength() == 6, "the intentions");
+        await Until.True(
+            async () => (await demo.Api.Get("/v1/health/checks/managed-db?dc=dc2")).Text.Contains("Success", StringComparison.Ordinal), "the external check");
         Assert.Equal("Killed dc2-server-1", await demo.RunAsync("kill", "dc2-leader"));
         Assert.Contains("unset CONSUL_HTTP_ADDR", demo.Output.Text);
         Assert.False(real.Pending());

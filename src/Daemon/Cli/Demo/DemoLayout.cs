@@ -69,6 +69,8 @@ internal sealed class DemoLayout
             # All agents and benchmarks connect from one address.
             limits { http_max_conns_per_client = 0, rpc_max_conns_per_client = 0 }
 
+            {{DemoExternalService.Settings}}
+
             # The agent exits as soon as the demo does.
             stop_on_stdin_close     = true
             skip_leave_on_interrupt = true

@@ -47,6 +47,7 @@ internal sealed class ServiceDiagnosis(DoctorClient client, Diagnosis diagnosis,
             ReportUnchecked(node);
         foreach (string message in nodes.SelectMany(static node => node.InactiveProxySettings))
             diagnosis.AddAdvisory(Areas.Services, message);
+        await new ExternalCheckDiagnosis(client, diagnosis, remedies).RunAsync(reply, agent);
     }
 
     /// <summary>Reports the failed agents that have services, unless these are in maintenance mode.</summary>
