@@ -82,6 +82,7 @@ internal static class Examples
         ["reload"] = ["validate /etc/consul.d && consul-fast reload"],
         ["rtt"] = ["rtt node-1", "rtt node-1 node-2", "rtt -wan server-1.dc1 server-1.dc2"],
         ["services deregister"] = ["services deregister -id=web-1", "services deregister web.json"],
+        ["services health"] = ["services health web", "services health -datacenter=eu -tag=v2 web"],
         ["services register"] = ["services register -name=web -port=80 -tag=v2", "services register web.json"],
         ["snapshot decode"] = ["snapshot decode backup.snap"],
         ["snapshot inspect"] = ["snapshot inspect backup.snap", "snapshot inspect -kvdetails -kvdepth=1 backup.snap"],

@@ -154,10 +154,11 @@ internal static class CommandList
 
     private static IReadOnlyList<ICommand> Services() =>
     [
-        Group("services", "Registers, removes and exports services", "An instance is registered with the agent on its node."),
+        Group("services", "Registers, inspects, removes and exports services", "An instance is registered with the agent on its node."),
         new ServicesDeregisterCommand(),
         new ServicesExportCommand(),
         new ServicesExportedServicesCommand(),
+        new ServicesHealthCommand(),
         new ServicesRegisterCommand(),
     ];
 

@@ -17,7 +17,7 @@ public sealed class UnexpectedReplyTests
         ["operator", "raft", "remove-peer", "-id=a"], ["operator", "autopilot", "get-config"], ["operator", "autopilot", "set-config"],
         ["operator", "autopilot", "state"], ["operator", "autopilot", "state", "-format=json"],
         ["snapshot", "save", Archive], ["migrate", "status"],
-        ["peering", "list"], ["peering", "read", "-name=p"], ["services", "exported-services"],
+        ["peering", "list"], ["peering", "read", "-name=p"], ["services", "exported-services"], ["services", "health", "s"],
     ];
 
     private static readonly string[] Replies =
