@@ -31,6 +31,8 @@ internal sealed class AgentCache(
 
     public RpcServices Services => services;
 
+    public string Datacenter => datacenter;
+
     public DeliveryAuthorizer Authorizer => authorizer;
 
     public Wakeups Wakeups { get; } = new();
@@ -221,7 +223,8 @@ internal sealed class AgentCache(
     private CacheResult<TReply> Cached<TRequest, TReply>(CachedReply<TRequest, TReply> entry, bool isHit)
         where TRequest : QueryRequest => new(entry.Reply, isHit, entry.Age(Now)) { Entry = entry.Rules.Refreshes ? entry : null };
 
-    private CachedReply<TRequest, TReply> Open<TRequest, TReply>(
+    /// <summary>Returns a request's entry, creating it if necessary. Requires <see cref="Gate"/>.</summary>
+    internal CachedReply<TRequest, TReply> Open<TRequest, TReply>(
         in CacheKey key, CacheType<TRequest, TReply> type, TRequest request, ResolvedToken? caller)
         where TRequest : QueryRequest => (CachedReply<TRequest, TReply>)Core.Open(
             key,

@@ -29,6 +29,13 @@ internal static class CacheKeys
     public static CacheKey ForConfigEntry(string type, string datacenter, ConfigEntryQuery request) =>
         new(type, datacenter, request.Token, request.Name, request.Kind);
 
+    public static CacheKey ForState(string type, string datacenter, ChecksInStateRequest request)
+    {
+        StringBuilder? text = null;
+        AddShared(ref text, request);
+        return new CacheKey(type, datacenter, request.Token, request.State, text?.ToString() ?? "");
+    }
+
     public static CacheKey ForNode(string type, string datacenter, NodeSpecificRequest request)
     {
         StringBuilder? text = null;

@@ -20,6 +20,10 @@ internal static class CacheTypes
     public static readonly CacheType<ServiceSpecificRequest, IReadOnlyList<CheckServiceNode>> HealthServices = new(
         CacheRules.Refreshed("health-services") with { IsDiscovery = true }, HealthMethods.ServiceNodes, CacheKeys.ForService);
 
+    /// <summary>Only datacenter groups use this type, which Consul lacks.</summary>
+    public static readonly CacheType<ChecksInStateRequest, IReadOnlyList<HealthCheck>> HealthChecks = new(
+        CacheRules.Refreshed("health-checks"), HealthMethods.ChecksInState, CacheKeys.ForState);
+
     public static readonly CacheType<DatacentersRequest, IReadOnlyList<string>> CatalogDatacenters = new(
         CacheRules.Simple("catalog-datacenters") with { IsPublic = true }, CatalogMethods.ListDatacenters, CacheKeys.ForAll);
 

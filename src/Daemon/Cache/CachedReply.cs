@@ -36,6 +36,12 @@ internal sealed class CachedReply<TRequest, TReply> : CacheEntry
     /// <summary>The last successful reply. Valid only if there is one, and requires the cache's lock.</summary>
     public RpcResult<TReply> Reply => ((CachedResult)Value!).Reply;
 
+    /// <summary>The error and end time of the last fetch; null unless it failed. Requires the cache's lock.</summary>
+    public (string Error, TimeSpan At)? Failure { get; private set; }
+
+    /// <summary>Completes with the current or next fetch, without triggering one. Requires the cache's lock.</summary>
+    public Task NextFetch => _ended.Task;
+
     /// <summary>Triggers the next fetch and returns a task for its outcome. Requires the cache's lock.</summary>
     public Task<FetchEnd> FetchAsync(TimeSpan now)
     {
@@ -116,6 +122,7 @@ internal sealed class CachedReply<TRequest, TReply> : CacheEntry
         lock (_cache.Gate)
         {
             bool wasDropped = IsEnded;
+            Failure = reply.Error is null ? null : (reply.Error, _cache.Now);
             if (reply.Error is null && Rules.Blocks) Pace(reply.Meta.Index);
             continues = reply.Error is null
                 ? _cache.Core.Succeeded(this, notModified ? null : new CachedResult(reply), reply.Meta.Index, bytes, _cache.Now, chance)

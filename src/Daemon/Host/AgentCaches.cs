@@ -3,6 +3,7 @@ using Consul.Fast.Daemon.Agent.Certificates;
 using Consul.Fast.Daemon.Cache;
 using Consul.Fast.Daemon.Cache.Changes;
 using Consul.Fast.Daemon.Cache.Core;
+using Consul.Fast.Daemon.Cache.Groups;
 using Consul.Fast.Daemon.Cache.Views;
 using Consul.Fast.Daemon.Cache.Views.Subscriptions;
 using Consul.Fast.Daemon.Client;
@@ -30,6 +31,9 @@ internal sealed class AgentCaches : IDisposable
         ILogger cacheLogger = context.Logging.CreateLogger("agent.cache");
         Contacts = new LeaderContacts(services, datacenter, context.Time);
         Cache = new AgentCache(services, authorizer, Contacts, datacenter, GetLimits(config), context.Time, context.Metrics, cacheLogger);
+        Groups = new DatacenterGroups(new KnownDatacenters(services, context.Time), datacenter, context.Metrics, context.Time);
+        Groups.Reload(config.DatacenterGroups);
+        GroupReader = new GroupReader(Groups, Cache);
         Leaves = new LeafCertificates(Cache, datacenter, context.Time) { Logger = cacheLogger };
         Events = new EventStreams(authorizer, context.Time, context.Metrics, context.Logging.CreateLogger("agent.http"));
         Changes = new KvChangeFeeds(services, authorizer, datacenter, timers, context.Metrics, cacheLogger);
@@ -56,6 +60,10 @@ internal sealed class AgentCaches : IDisposable
 
     public LeaderContacts Contacts { get; }
 
+    public DatacenterGroups Groups { get; }
+
+    public GroupReader GroupReader { get; }
+
     public KvChangeFeeds Changes { get; }
 
     /// <summary>Serves blocking queries for KV prefixes; null on a server.</summary>
@@ -71,7 +79,11 @@ internal sealed class AgentCaches : IDisposable
     public EventStreams Events { get; }
 
     /// <summary>Applies the reloadable settings.</summary>
-    public void Reload(AgentConfig config) => Cache.Reload(GetLimits(config));
+    public void Reload(AgentConfig config)
+    {
+        Cache.Reload(GetLimits(config));
+        Groups.Reload(config.DatacenterGroups);
+    }
 
     public void Dispose()
     {

@@ -35,10 +35,12 @@ internal static class ApiRoutes
         new SessionEndpoint(services).Map(routes);
         new TxnEndpoint(services).Map(routes);
         new PreparedQueryEndpoint(services, caches.Cache, memory).Map(routes);
-        new CatalogEndpoint(services, caches.Cache, memory).Map(routes);
+        var catalog = new CatalogEndpoint(services, caches.Cache, memory);
+        catalog.Map(routes);
         new ConfigEntryEndpoint(services, callers).Map(routes);
         new DiscoveryChainEndpoint(caches.Cache).Map(routes);
-        new HealthEndpoint(services, caches.Cache, caches.Views, memory).Map(routes);
+        var health = new HealthEndpoint(services, caches.Cache, caches.Views, memory);
+        health.Map(routes);
         new StreamEndpoint(caches.Events, services, caches.Contacts).Map(routes);
         new InternalUiEndpoint(services, history, authorization, context.Time).Map(routes);
         new FindingsEndpoint(routes, authorization, context.Time, context.Logging.CreateLogger("agent.http")).Map();
@@ -64,6 +66,7 @@ internal static class ApiRoutes
         new DnsAccessEndpoint(tokens, authorization).Map(routes);
         UnsupportedEndpoint.Map(routes);
         new AgentTopEndpoint(routes.Sampler, authorization, context.Time).Map(routes);
+        new GroupEndpoint(caches.GroupReader, catalog, health, datacenter).Map(routes);
         foreach (Route route in routes.Routes)
         {
             if (callers.IsEnabled && route.Traits.BodyPermission is { } resources) route.BodyGate = new BodyGate(callers, resources);

@@ -159,7 +159,8 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
     {
         if (!IsAdmitted(exchange, route) || (exchange.IsBlockingQuery && !exchange.TryBeginWatch())) return default;
         exchange.WarnIfKeyIsIgnored(route);
-        return route.Handler(exchange);
+        return route.GroupGate is { } groups && groups.Matches(exchange)
+            ? groups.HandleAsync(exchange, route.Handler) : route.Handler(exchange);
     }
 
     /// <summary>Runs the checks between routing and the handler. Returns false if a check has set the response.</summary>

@@ -30,6 +30,8 @@ public sealed class DemoClusterTests
         Assert.Contains("\"192.0.2.21\"", (await demo.Api.Get("/v1/catalog/service/cache?dc=dc2")).Text);
         Assert.Contains("dc2-client-1", (await demo.Api.Get("/v1/catalog/nodes?dc=dc2")).Text);
         Assert.Equal(2, (await DnsClient.QueryAsync(demo.BasePort + 1, "api.service.dc2.consul", "A")).Answers.Length);
+        await Until.True(
+            async () => (await DnsClient.QueryAsync(demo.BasePort + 1, "api.service.global.consul", "A")).Answers.Length == 4, "the group");
         (await demo.Api.Get("/ui/")).Expect(200);
         await Until.True(async () => (await demo.Api.Get("/v1/connect/intentions?dc=dc2")).Json.GetArrayLength() == 6, "the intentions");
         await Until.True(

@@ -89,6 +89,21 @@ internal sealed class SecuredCluster : IDisposable
         await WaitAsync(async () => (await Client.Api.ReadAsync("/v1/health/state/passing")).GetArrayLength() == servers + 1, "all nodes");
     }
 
+    /// <summary>Starts the only server of a secondary datacenter, and waits until the client reaches it.</summary>
+    public async Task<ClusterAgent> FederateAsync(string datacenter, string address)
+    {
+        await Network.ConfigureAsync([address]);
+        string settings = $$"""
+            bootstrap_expect = 1
+            retry_join_wan = ["{{Servers[0].Address}}"]
+            ports { http = -1 }
+            acl { enable_token_replication = true tokens { replication = "{{ManagementToken}}" } }
+            """;
+        ClusterAgent server = StartAgent($"{datacenter}-server", address, isServer: true, settings, datacenter);
+        await WaitAsync(async () => (await Client.Api.GetAsync($"/v1/acl/tokens?dc={datacenter}")).Status == 200, datacenter);
+        return server;
+    }
+
     /// <summary>Creates a policy with the given rules, and returns the secret of a token that has only this policy.</summary>
     public async Task<string> CreateTokenAsync(string policy, string rules)
     {
@@ -117,7 +132,7 @@ internal sealed class SecuredCluster : IDisposable
     public void IssueCertificate(ClusterAgent agent, int daysOld, int daysLeft)
     {
         var names = new SubjectAlternativeNameBuilder();
-        names.AddDnsName(agent.IsServer ? "server.dc1.consul" : "client.dc1.consul");
+        names.AddDnsName($"{(agent.IsServer ? "server" : "client")}.{agent.Datacenter}.consul");
         names.AddIpAddress(IPAddress.Loopback);
         names.AddIpAddress(IPAddress.Parse(agent.Address));
         using X509Certificate2 certificate = _ca.Issue(agent.Name, [], fromDays: -daysOld, toDays: daysLeft, more: [names.Build()]);
@@ -173,13 +188,15 @@ internal sealed class SecuredCluster : IDisposable
         (await Servers[0].Api.PutAsync("/v1/acl/token", JsonSerializer.Serialize(token))).Expect(200)
             .Json.GetProperty("SecretID").GetString()!;
 
-    private ClusterAgent StartAgent(string name, string address, bool isServer, string settings)
+    private ClusterAgent StartAgent(string name, string address, bool isServer, string settings, string datacenter = "dc1")
     {
-        var agent = new ClusterAgent(address, isServer, AddProgram(name), CreateApi($"https://{address}:8501"));
+        var agent = new ClusterAgent(address, isServer, AddProgram(name), CreateApi($"https://{address}:8501")) { Datacenter = datacenter };
         agent.Api.UseToken(ManagementToken);
         IssueCertificate(agent, daysOld: 1, daysLeft: 365);
         string common = agent.Program.WriteFile("common.hcl", $$"""
             node_name = "{{name}}"
+            datacenter = "{{datacenter}}"
+            primary_datacenter = "dc1"
             server = {{(isServer ? "true" : "false")}}
             data_dir = "data"
             bind_addr = "{{address}}"

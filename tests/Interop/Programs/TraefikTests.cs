@@ -52,6 +52,26 @@ public sealed class TraefikTests : IDisposable
         await WaitForRoutesAsync(proxy, "404");
     }
 
+    [PeerTheory(PeerProgram.Traefik)]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Routes_follow_all_members_of_a_datacenter_group(bool watch)
+    {
+        using var group = new GroupedBackends(_cluster);
+        await group.StartAsync();
+        StartTraefik(await _cluster.CreateTokenAsync("traefik", Rules), watch, cache: false, GroupedBackends.Group);
+        IsolatedApi proxy = _cluster.CreateApi("http://127.0.0.1:8000");
+        await WaitForRoutesAsync(proxy, "dc1 dc2 dc3");
+
+        foreach (string datacenter in GroupedBackends.Datacenters)
+        {
+            await group.RegisterAsync(datacenter, "critical");
+            await WaitForRoutesAsync(proxy, string.Join(' ', GroupedBackends.Datacenters.Except([datacenter])));
+            await group.RegisterAsync(datacenter, "passing");
+            await WaitForRoutesAsync(proxy, "dc1 dc2 dc3");
+        }
+    }
+
     public void Dispose() => _cluster.Dispose();
 
     private static async Task RegisterAsync(IsolatedApi agent, Backend backend) => (await agent.PutAsync("/v1/agent/service/register", $$"""
@@ -59,7 +79,7 @@ public sealed class TraefikTests : IDisposable
          "Tags":["traefik.enable=true","traefik.http.routers.web.rule=PathPrefix(`/`)"]}
         """)).Expect(200);
 
-    private void StartTraefik(string token, bool watch, bool cache)
+    private void StartTraefik(string token, bool watch, bool cache, string datacenter = "")
     {
         RunningProgram traefik = _cluster.AddProgram("traefik");
         string config = traefik.WriteFile("traefik.yml", $$"""
@@ -76,6 +96,7 @@ public sealed class TraefikTests : IDisposable
                 endpoint:
                   address: "{{SecuredCluster.LocalAgent}}"
                   scheme: https
+                  datacenter: "{{datacenter}}"
                   token: "{{token}}"
                   tls: { ca: "{{_cluster.CaFile}}", cert: "{{_cluster.CertFile}}", key: "{{_cluster.KeyFile}}" }
             """);

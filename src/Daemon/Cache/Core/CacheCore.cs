@@ -46,15 +46,22 @@ internal sealed class CacheCore(CacheLimits limits) : SharedQueries<CacheKey, Ca
             entry = Add(create(key, state), caller);
             entry.ListNode = _order.AddFirst(entry);
         }
-        else if (!ReferenceEquals(_order.First, entry.ListNode))
+
+        Touch(entry, now);
+        return entry;
+    }
+
+    /// <summary>Records a request for an entry, which delays its eviction.</summary>
+    public void Touch(CacheEntry entry, TimeSpan now)
+    {
+        if (entry.ListNode is { Previous: not null } node)
         {
-            _order.Remove(entry.ListNode!);
-            _order.AddFirst(entry.ListNode!);
+            _order.Remove(node);
+            _order.AddFirst(node);
         }
 
         entry.UsedAt = now;
         TrackUnwatched(entry);
-        return entry;
     }
 
     /// <summary>Counts a request that starts or stops waiting for an entry. Such entries do not count as unwatched.</summary>

@@ -34,6 +34,7 @@ internal static class DemoText
             $"  {program} members",
             $"  {program} catalog nodes -datacenter={datacenter}",
             $"  dig @127.0.0.1 -p {first.Ports.Dns} +short cache.service.{datacenter}.consul",
+            $"  {program} services health -datacenter=global api",
             $"  {program} bench -work=put -rate=100 -duration=20s &",
             $"  {program} demo kill{flag} leader",
             $"  {program} demo start{flag}",

@@ -22,6 +22,7 @@ internal sealed class FederationDiagnosis(DoctorClient client, Diagnosis diagnos
             return;
         }
 
+        if (agent is not null) new GroupDiagnosis(diagnosis, remedies).Run(agent, datacenters);
         string primary = agent?.PrimaryDatacenter ?? "";
         if (primary.Length > 0 && !datacenters.Contains(primary))
         {

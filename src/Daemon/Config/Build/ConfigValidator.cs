@@ -102,7 +102,7 @@ internal static class ConfigValidator
         foreach ((string name, string address) in config.Ui.DashboardUrlTemplates) CheckDashboard(name, address);
     }
 
-    private static void CheckName(string key, string name)
+    public static void CheckName(string key, string name)
     {
         if (name.All(static c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c is '-' or '_')) return;
         throw new ConfigException($"{key} can only contain lowercase alphanumeric, - or _ characters. received: \"{name}\"");

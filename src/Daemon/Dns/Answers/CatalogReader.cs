@@ -1,11 +1,13 @@
 using System.Runtime.CompilerServices;
 using Consul.Fast.Daemon.Cache;
+using Consul.Fast.Daemon.Cache.Groups;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Dns.Outages;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Net.Tasks;
+using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Dns.Answers;
@@ -20,6 +22,21 @@ internal sealed class CatalogReader(RpcServices services, AgentCache? cache, Fun
 
     /// <summary>Null on servers, which have the catalog themselves.</summary>
     public OutageFallback? Fallback { get; init; }
+
+    /// <summary>Null if no name means a datacenter group.</summary>
+    public GroupReader? GroupReader { get; init; }
+
+    /// <inheritdoc cref="DatacenterGroups.ResolveAsync"/>
+    public ValueTask<RpcResult<ResolvedGroup?>> ResolveGroupAsync(string name) => GroupReader?.Groups.ResolveAsync(name) ?? default;
+
+    /// <summary>Reads the instances in the group that the request names as its datacenter.</summary>
+    public ValueTask<RpcResult<GroupResult<CheckServiceNode>>> ReadGroupAsync(ServiceSpecificRequest request, DnsLookup lookup)
+    {
+        Prepare(request, lookup);
+        // The request becomes the members' blocking queries, which must not run on the thread that wakes them.
+        (request.StaysOnThread, lookup.IsLocal) = (false, false);
+        return GroupReader!.ReadAsync(GroupQueries.HealthInstances, request);
+    }
 
     /// <summary>Reads through the agent cache if it is enabled.</summary>
     [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]

@@ -42,6 +42,12 @@ internal sealed record DnsLookup(DnsSettings Settings, byte[] Name, RecordType T
     /// <summary>Whether a read returned its last result, because no server was available.</summary>
     public bool UsesLastResult { get; set; }
 
+    /// <summary>Whether a member of a datacenter group is missing.</summary>
+    public bool IsPartial { get; set; }
+
+    /// <summary>Whether instances may exist that the lookup could not see, so that resolvers must not cache its response.</summary>
+    public bool IsIncomplete => UsesLastResult || IsPartial;
+
     /// <summary>The rows that the response was built from, if the same rows always produce the same response.</summary>
     public object? Rows { get; private set; }
 

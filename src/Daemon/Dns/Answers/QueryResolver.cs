@@ -66,7 +66,7 @@ internal sealed class QueryResolver(ZoneSearch zone)
         return finding.Kind switch
         {
             // Resolvers cache NXDOMAIN, and only a server knows that a name has no instances.
-            ZoneResultKind.Unknown => lookup.UsesLastResult ? s_failed : lookup.Zone.Unknown,
+            ZoneResultKind.Unknown => lookup.IsIncomplete ? s_failed : lookup.Zone.Unknown,
             ZoneResultKind.NoData => lookup.Zone.NoData,
             ZoneResultKind.Failed => s_failed,
             _ => new EncodedResponse(ResponseCode.NoError, LimitTtl(finding.Answers, lookup), LimitTtl(finding.Others, lookup))
@@ -76,7 +76,7 @@ internal sealed class QueryResolver(ZoneSearch zone)
         };
     }
 
-    /// <summary>Keeps resolvers from caching the records of a last result beyond the outage.</summary>
+    /// <summary>Keeps resolvers from caching the records of a last or partial result beyond the outage.</summary>
     private static AnswerSection LimitTtl(AnswerSection section, DnsLookup lookup) =>
-        lookup.UsesLastResult ? section with { Parts = [.. section.Parts.Select(static part => part.WithZeroTtl())] } : section;
+        lookup.IsIncomplete ? section with { Parts = [.. section.Parts.Select(static part => part.WithZeroTtl())] } : section;
 }

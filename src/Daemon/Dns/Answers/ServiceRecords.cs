@@ -15,10 +15,12 @@ internal sealed class ServiceRecords(IAliases aliases)
     private const int FollowedMax = 5;
 
     /// <param name="instances">The instances, already filtered by health.</param>
-    /// <param name="datacenter">The datacenter that returned the instances; empty for the local datacenter's imports.</param>
+    /// <param name="datacenter">
+    /// The datacenter that returned the instances; empty for the local datacenter's imports, and null if each node names its own.
+    /// </param>
     /// <param name="isShuffled">Whether each response lists the instances in a random order.</param>
     public ValueTask<AnswerSection> MakeAsync(
-        IReadOnlyList<CheckServiceNode> instances, string datacenter, uint ttl, bool isShuffled, DnsLookup lookup) =>
+        IReadOnlyList<CheckServiceNode> instances, string? datacenter, uint ttl, bool isShuffled, DnsLookup lookup) =>
         lookup.Type == RecordType.Srv
             ? MakeServicesAsync(instances, datacenter, ttl, isShuffled, lookup)
             : MakeAddressesAsync(instances, datacenter, ttl, isShuffled, lookup);
@@ -39,14 +41,14 @@ internal sealed class ServiceRecords(IAliases aliases)
     }
 
     private async ValueTask<AnswerSection> MakeAddressesAsync(
-        IReadOnlyList<CheckServiceNode> instances, string datacenter, uint ttl, bool isShuffled, DnsLookup lookup)
+        IReadOnlyList<CheckServiceNode> instances, string? datacenter, uint ttl, bool isShuffled, DnsLookup lookup)
     {
         var parts = new List<AnswerPart>(instances.Count);
         var seen = new HashSet<UInt128>();
         var hosts = new List<byte[]>();
         foreach (CheckServiceNode instance in instances)
         {
-            InstanceTarget target = InstanceTarget.Create(instance, datacenter, lookup);
+            InstanceTarget target = InstanceTarget.Create(instance, datacenter ?? instance.Node.Datacenter, lookup);
             if (target.Host is { } host) hosts.Add(host);
             if (target.Address is not { } address || !AddressChoice.MatchesFamily(lookup.Type, address) || !seen.Add(GetKey(address)))
                 continue;
@@ -64,22 +66,27 @@ internal sealed class ServiceRecords(IAliases aliases)
     }
 
     private async ValueTask<AnswerSection> MakeServicesAsync(
-        IReadOnlyList<CheckServiceNode> instances, string datacenter, uint ttl, bool isShuffled, DnsLookup lookup)
+        IReadOnlyList<CheckServiceNode> instances, string? datacenter, uint ttl, bool isShuffled, DnsLookup lookup)
     {
         var parts = new List<AnswerPart>(instances.Count);
         var seen = new HashSet<(string Node, string Address, ushort Port)>();
-        bool isWan = NodeRecords.IsWan(datacenter, lookup.Settings);
+        string? previous = null;
         List<(AnswerPart Part, byte[] Host)>? hosts = null;
         foreach (CheckServiceNode instance in instances)
         {
+            string origin = datacenter ?? instance.Node.Datacenter;
+            // Node names are unique only within a datacenter, whose instances are adjacent.
+            if (origin != previous) seen.Clear();
+            previous = origin;
+            bool isWan = NodeRecords.IsWan(origin, lookup.Settings);
             if (AddressChoice.GetPort(instance.Service, isWan) is not { } port) continue;
             if (!seen.Add((instance.Node.Name, AddressChoice.Select(instance.Service, RecordType.Srv, isWan), port))) continue;
-            InstanceTarget target = InstanceTarget.Create(instance, datacenter, lookup);
-            byte[]? node = GetName(instance.Node, datacenter, lookup.Zone);
+            InstanceTarget target = InstanceTarget.Create(instance, origin, lookup);
+            byte[]? node = GetName(instance.Node, origin, lookup.Zone);
             // Fall back to an addr name, which is always valid, unlike a node name.
             byte[]? name = target.Host ?? (target.IsNode ? node : null);
             if (name is null && target.Address is not null)
-                name = lookup.Zone.GetName(Convert.ToHexStringLower(target.Address), "addr", datacenter);
+                name = lookup.Zone.GetName(Convert.ToHexStringLower(target.Address), "addr", origin);
             if (name is null) continue;
             var part = new AnswerPart(DnsRecords.Service(null, ttl, ServiceHealth.Weight(instance), port, name));
             if (target.Address is { } address) part.Glue.Add(DnsRecords.Address(name, ttl, address));

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Runtime.CompilerServices;
 using Consul.Fast.Daemon.Cache;
+using Consul.Fast.Daemon.Cache.Groups;
 using Consul.Fast.Daemon.Dns.Recursion;
 using Consul.Fast.Daemon.Dns.Wire;
 using Consul.Fast.Daemon.Rpc;
@@ -147,6 +148,7 @@ internal sealed class ZoneSearch : IAliases
         };
         AnswerSection answers = (await FindAsync(inner, labels)).Answers;
         if (inner.UsesLastResult) lookup.UsesLastResult = true;
+        if (inner.IsPartial) lookup.IsPartial = true;
         ResourceRecord[] records = [.. answers.Parts.Select(part => part.Main! with { Owner = part.Main.Owner ?? name })];
         if (answers.IsShuffled) records = TieGroups.Shuffle(records, answers.GroupEnds ?? []);
         return records.Length > answers.Max ? records[..answers.Max] : records;
@@ -170,6 +172,7 @@ internal sealed class ZoneSearch : IAliases
         // Any label that starts with an underscore is a parent, so the number of these names is unbounded.
         lookup.IsStorable = false;
         if (name.Datacenter.Length == 0 || name.Datacenter == lookup.Settings.Datacenter) return ZoneResult.NoData;
+        if (_catalog.GroupReader?.Groups.IsConfigured(name.Datacenter) == true) return ZoneResult.NoData;
         RpcResult<IReadOnlyList<string>> known = await _catalog.ReadAsync(CacheTypes.CatalogDatacenters, new DatacentersRequest(), lookup);
         if (known.Error is { } error) return Fail(error, lookup);
         return known.Value.Contains(name.Datacenter, StringComparer.OrdinalIgnoreCase) ? ZoneResult.NoData : ZoneResult.Unknown;
@@ -224,14 +227,36 @@ internal sealed class ZoneSearch : IAliases
             TagFilter = name.Tag.Length > 0,
             ServiceTags = name.Tag.Length > 0 ? [name.Tag] : null,
         };
+        RpcResult<ResolvedGroup?> group = name.Kind == NameKind.Service ? await _catalog.ResolveGroupAsync(name.Datacenter) : default;
+        if (group.Error is { } unresolved) return Fail(ZoneResult.Failed, unresolved, lookup);
+        if (group.Value is not null) return await FindInGroupAsync(name, request, lookup);
         RpcResult<IReadOnlyList<CheckServiceNode>> found = await _catalog.ReadAsync(CacheTypes.HealthServices, request, lookup);
         if (found.Error is { } error) return Fail(error, lookup);
         if (lookup.Note(found.Value)) return ZoneResult.Empty;
-        IReadOnlyList<CheckServiceNode> usable = ServiceHealth.Usable(found.Value, lookup.Settings.Config.OnlyPassing);
+        return await MakeRecordsAsync(name, found.Value, name.Peer.Length > 0 ? "" : request.Datacenter, lookup);
+    }
+
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
+    private async ValueTask<ZoneResult> FindInGroupAsync(QuestionName name, ServiceSpecificRequest request, DnsLookup lookup)
+    {
+        RpcResult<GroupResult<CheckServiceNode>> found = await _catalog.ReadGroupAsync(request, lookup);
+        if (found.Error is { } error) return Fail(ZoneResult.Failed, error, lookup);
+        lookup.IsPartial = found.Value.IsPartial;
+        if (lookup.Note(found.Value)) return ZoneResult.Empty;
+        ZoneResult result = await MakeRecordsAsync(name, found.Value.Rows, datacenter: null, lookup);
+        return result.Kind == ZoneResultKind.Unknown && found.Value.IsPartial
+            ? Fail(ZoneResult.Failed, found.Value.FormatEmptyError(), lookup) : result;
+    }
+
+    /// <param name="datacenter">See <see cref="ServiceRecords.MakeAsync"/>.</param>
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
+    private async ValueTask<ZoneResult> MakeRecordsAsync(
+        QuestionName name, IReadOnlyList<CheckServiceNode> instances, string? datacenter, DnsLookup lookup)
+    {
+        IReadOnlyList<CheckServiceNode> usable = ServiceHealth.Usable(instances, lookup.Settings.Config.OnlyPassing);
         if (name.Port.Length > 0) usable = NamedPortSelection.Select(usable, name.Port);
         if (usable.Count == 0) return ZoneResult.Unknown;
         uint ttl = lookup.Settings.ServiceTtl(name.Subject);
-        string datacenter = name.Peer.Length > 0 ? "" : request.Datacenter;
         return ZoneResult.Create(await _services.MakeAsync(usable, datacenter, ttl, isShuffled: true, lookup));
     }
 

@@ -38,6 +38,13 @@ internal readonly struct ReadResponse(HttpExchange exchange, QueryMeta meta)
         return this;
     }
 
+    /// <inheritdoc cref="HttpExchange.Warn"/>
+    public ReadResponse WithWarning(string text)
+    {
+        exchange.Warn(text);
+        return this;
+    }
+
     /// <summary>Sets the query metadata headers.</summary>
     public ReadResponse WithMeta() => WithMeta(IndexText.Format(Math.Max(meta.Index, 1)));
 

@@ -120,6 +120,9 @@ internal sealed class Route(string pattern, string methods, HttpHandler handler,
     /// <summary>Null if bodies are decoded before any permission is checked.</summary>
     public BodyGate? BodyGate { get; set; }
 
+    /// <summary>Null if the route ignores <c>?dc</c>.</summary>
+    public GroupGate? GroupGate { get; set; }
+
     public bool Allows(string method)
     {
         foreach (string allowed in _methods)

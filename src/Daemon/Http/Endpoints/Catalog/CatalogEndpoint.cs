@@ -35,6 +35,10 @@ internal sealed class CatalogEndpoint(RpcServices services, AgentCache cache, Re
     private readonly JsonListCache<ServiceTags> _services = new(memory, WriteServices, RowIdentity.HaveSameTags);
     private readonly JsonListCache<ServiceInstance> _instances = new(memory, s_writeInstances, RowIdentity.Comparer.Equals);
 
+    public JsonListCache<ServiceTags> ServiceLists => _services;
+
+    public JsonListCache<ServiceInstance> InstanceLists => _instances;
+
     public void Map(RouteTable routes)
     {
         routes.Add(
@@ -113,6 +117,7 @@ internal sealed class CatalogEndpoint(RpcServices services, AgentCache cache, Re
             return;
         }
 
+        if (await GroupGate.RejectsBodyAsync(exchange, request.Datacenter)) return;
         if (request.Service is { } service && DefinitionRules.FindPortWarning(service) is { } warning) exchange.Warn(warning);
         exchange.RespondTrue(await services.WriteAsync(exchange, CatalogMethods.Register, request with
         {
@@ -132,6 +137,7 @@ internal sealed class CatalogEndpoint(RpcServices services, AgentCache cache, Re
             return;
         }
 
+        if (await GroupGate.RejectsBodyAsync(exchange, request.Datacenter)) return;
         exchange.RespondTrue(await services.WriteAsync(exchange, CatalogMethods.Deregister, request with
         {
             Datacenter = request.Datacenter.Length == 0 ? exchange.Options.Datacenter : request.Datacenter,

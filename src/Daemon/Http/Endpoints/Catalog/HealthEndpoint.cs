@@ -40,6 +40,8 @@ internal sealed partial class HealthEndpoint(RpcServices services, AgentCache ca
     private readonly JsonListCache<CheckServiceNode> _passing = new(memory, s_writePassing, RowIdentity.Comparer.Equals);
     private readonly JsonListCache<HealthCheck> _inState = new(memory, s_writeChecks, ReferenceEquals);
 
+    public JsonListCache<HealthCheck> CheckLists => _inState;
+
     public void Map(RouteTable routes)
     {
         routes.Read(
@@ -59,11 +61,7 @@ internal sealed partial class HealthEndpoint(RpcServices services, AgentCache ca
         routes.Read(
             "/v1/health/state/", services.Fetch(HealthMethods.ChecksInState), ReadStyle.Discovery,
             traits: new() { Argument = PathArgument.Public },
-            parse: static (exchange, request) =>
-            {
-                request.State = exchange.Argument;
-                return exchange.RequireArgument("Missing check state") && DiscoveryParameters.ParseNear(exchange, request);
-            },
+            parse: DiscoveryParameters.ParseState,
             render: (response, request, checks) =>
             {
                 cache.Wakeups.Note(request, response.Meta);
@@ -96,17 +94,23 @@ internal sealed partial class HealthEndpoint(RpcServices services, AgentCache ca
             ListCacheKeys.ForInstances(request),
             response.Translate(request.Datacenter, instances, WanAddresses.Translate, request.UseCache));
 
-    /// <summary>
-    /// Applies <c>?passing</c>, which means true if it has no value. As in Consul, only a successful read reports an invalid value.
-    /// </summary>
-    private ValueTask RenderInstancesAsync(ReadResponse response, string? key, IReadOnlyList<CheckServiceNode> instances)
-    {
-        string? text = response.Query.Get("passing");
-        bool passing = text is "";
-        return string.IsNullOrEmpty(text) || Coercions.TryFlag(text, out passing, out _)
+    /// <summary>Applies <c>?passing</c>. As in Consul, only a successful read reports an invalid value.</summary>
+    internal ValueTask RenderInstancesAsync(ReadResponse response, string? key, IReadOnlyList<CheckServiceNode> instances) =>
+        ParsePassing(response) is { } passing
             ? (passing ? _passing : _all).SendAsync(response, key, instances)
             : response.TextAsync(StatusCodes.Status400BadRequest, "Invalid value for ?passing");
-    }
+
+    /// <summary>Returns whether <see cref="RenderInstancesAsync"/> would send an empty list.</summary>
+    internal static bool RendersNone(ReadResponse response, IReadOnlyList<CheckServiceNode> instances) =>
+        ParsePassing(response) is { } passing && !(passing ? instances.Any(IsPassing) : instances.Count > 0);
+
+    /// <summary>Returns null for an invalid value. Without a value, the parameter means true.</summary>
+    private static bool? ParsePassing(ReadResponse response) => response.Query.Get("passing") switch
+    {
+        null => false,
+        "" => true,
+        string text => Coercions.TryFlag(text, out bool passing, out _) ? passing : null,
+    };
 
     internal static bool IsPassing(CheckServiceNode instance)
     {

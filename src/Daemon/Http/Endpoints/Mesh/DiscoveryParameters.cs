@@ -17,6 +17,13 @@ internal static class DiscoveryParameters
         return exchange.RequireArgument("Missing node name");
     }
 
+    /// <summary>Takes the check state from the path, and parses <c>near</c>.</summary>
+    public static bool ParseState(HttpExchange exchange, ChecksInStateRequest request)
+    {
+        request.State = exchange.Argument;
+        return exchange.RequireArgument("Missing check state") && ParseNear(exchange, request);
+    }
+
     /// <summary>Takes the gateway name from the path.</summary>
     public static bool ParseGateway(HttpExchange exchange, ServiceSpecificRequest request)
     {

@@ -1,0 +1,76 @@
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Cache.Core;
+using Consul.Fast.Daemon.Rpc;
+
+namespace Consul.Fast.Daemon.Cache.Groups;
+
+/// <summary>
+/// One member's part of a group lookup. It holds the ordinary cache entry of the same read in that datacenter, so the member applies its
+/// own ACLs, and the entry's blocking query is the only traffic. Requires the cache's lock.
+/// </summary>
+/// <param name="request">The lookup, addressed to the member.</param>
+/// <param name="isRemote">Whether the member is not the agent's datacenter.</param>
+internal sealed class MemberFeed<TRequest, TRow>(
+    AgentCache cache, CacheType<TRequest, IReadOnlyList<TRow>> type, TRequest request, GroupMember member, bool isRemote)
+    where TRequest : QueryRequest
+{
+    private const string LocalToken = "the token is local to another datacenter";
+
+    private static readonly string s_timeout = LocalWait.FormatTimeout(GroupTimes.FirstResultWait);
+
+    /// <summary>The error that ended the previous entry. It stands until the current entry's first fetch ends.</summary>
+    private string? _denial;
+
+    private TimeSpan _openedAt;
+
+    /// <summary>Null until the member is first read, and for a token that is local to another datacenter.</summary>
+    public CachedReply<TRequest, IReadOnlyList<TRow>>? Entry { get; private set; }
+
+    /// <summary>The time until which lookups wait for the member's first result; zero if they do not wait.</summary>
+    public TimeSpan PendingUntil =>
+        Entry is { Value: null, Failure: null } && _denial is null ? _openedAt + GroupTimes.FirstResultWait : TimeSpan.Zero;
+
+    /// <summary>Returns the member's current contribution, and starts a fetch if one is due.</summary>
+    public MemberResult<TRow> Read(ResolvedToken? caller, TimeSpan now)
+    {
+        // The member would treat the token as anonymous, and its filtered result would look complete.
+        if (isRemote && caller?.Token is { Local: true }) return MemberResult<TRow>.Missing(member, LocalToken, isDenied: true);
+        if (Entry is { IsEnded: true, Failure: var (error, failedAt) } && RpcErrors.IsAclDenied(error))
+        {
+            _denial = error;
+            if (now - failedAt < GroupTimes.RetryInterval) return MemberResult<TRow>.Missing(member, error, isDenied: true);
+        }
+
+        CachedReply<TRequest, IReadOnlyList<TRow>> entry = Open(caller, now);
+        // The entry's own backoff grows to minutes, for which a member that has returned would stay missing.
+        if (entry.Phase == FetchPhase.Idle || now - entry.Failure?.At >= GroupTimes.RetryInterval) _ = entry.FetchAsync(now);
+        if (entry.Value is not null || entry.Failure is not null) _denial = null;
+        return entry.Value is not null && now - (entry.LostAt ?? now) < GroupTimes.Retention
+            ? new MemberResult<TRow>(member, entry.Reply.Value, entry.Reply.Meta, entry.Bytes)
+            : MemberResult<TRow>.Missing(member, _denial ?? entry.Failure?.Error ?? s_timeout, isDenied: _denial is not null);
+    }
+
+    /// <summary>Waits until the entry is as current as the member's leader. Does not require the cache's lock.</summary>
+    public async Task CatchUpAsync(CancellationToken cancellation)
+    {
+        var current = (TRequest)request.Copy();
+        current.RequireLeader();
+        current.Cancellation = cancellation;
+        RpcResult<IReadOnlyList<TRow>> reply = await cache.Services.CallAsync(type.Method, current);
+        if (reply.Error is not null || reply.Meta.Index <= 1) return;
+        current.MinQueryIndex = reply.Meta.Index - 1;
+        await cache.WaitAsync(type, current);
+    }
+
+    private CachedReply<TRequest, IReadOnlyList<TRow>> Open(ResolvedToken? caller, TimeSpan now)
+    {
+        if (Entry is { IsEnded: false } entry && entry.MayDeliverTo(caller))
+        {
+            cache.Core.Touch(entry, now);
+            return entry;
+        }
+
+        _openedAt = now;
+        return Entry = cache.Open(type.GetKey(request, member.Name), type, request, caller);
+    }
+}
