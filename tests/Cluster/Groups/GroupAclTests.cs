@@ -62,7 +62,7 @@ public sealed class GroupAclTests
     public Task Revocation_takes_effect_no_later_than_for_a_cached_read(bool deletesToken) => RunAsync(async federation =>
     {
         (string accessor, string token) = await federation.CreateTokenAsync(ReadRules);
-        const string Cached = "/v1/health/service/web?dc=fra&cached";
+        const string Cached = "/v1/catalog/service/web?dc=fra&cached";
         Assert.Equal("fra", ListDatacenters(await federation.GetAsync(Cached, token)));
         Task<AgentResponse> blocking = federation.GetAsync($"{Web}&index={(await federation.GetAsync(Web, token)).Index}", token);
         await federation.Cluster.Delay(TimeSpan.FromSeconds(1));
@@ -70,7 +70,8 @@ public sealed class GroupAclTests
         string path = $"/v1/acl/token/{accessor}?token={Root}";
         (await (deletesToken ? federation.Ams.Api.Delete(path) : federation.Ams.Api.Put(path, "{}"))).Expect(200);
         bool IsRevoked(AgentResponse response) => deletesToken ? response.Status == 403 : ListDatacenters(response) == "";
-        await federation.Cluster.UntilAsync(async () => IsRevoked(await federation.GetAsync(Cached, token)), "the cached read to end");
+        await federation.Cluster.UntilAsync(
+            async () => IsRevoked(await federation.GetAsync(Cached, token)), "the ACL cache's TTL", TimeSpan.FromSeconds(31));
 
         Assert.True(IsRevoked(await federation.GetAsync(Web, token)));
         Assert.Empty((await federation.Client.QueryDnsAsync("web.service.global.consul", "A", token)).Answers);

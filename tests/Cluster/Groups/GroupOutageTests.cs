@@ -32,8 +32,8 @@ public sealed class GroupOutageTests
             },
             "nyc to be omitted");
 
-        // The keepalive between the servers needs up to 10 s to fail the fetch.
-        Assert.InRange((cluster.Elapsed - start).TotalSeconds, 30, 45);
+        // The fetch fails after the keepalive between the servers and one new dial, which each take up to 10 s.
+        Assert.InRange((cluster.Elapsed - start).TotalSeconds, 30, 53);
         AgentResponse partial = await blocking;
         Assert.Equal(("ams fra", "nyc"), (ListDatacenters(partial), partial.Headers[MissingHeader]));
         Assert.Contains("lacks nyc", partial.Headers["X-Consul-Warning"], StringComparison.Ordinal);

@@ -1,4 +1,3 @@
-using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cache.Groups;
