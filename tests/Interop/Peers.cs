@@ -35,7 +35,7 @@ internal static class Peers
         EarlierVersion.Name => EarlierVersion.Missing,
         PeerProgram.Nomad or PeerProgram.Vault or PeerProgram.Traefik or PeerProgram.Nginx or PeerProgram.Prometheus =>
             PeerProgram.Missing(peer),
-        PeerProgram.Moto => PeerProgram.Missing(peer),
+        PeerProgram.Moto or PeerProgram.FullPrometheus => PeerProgram.Missing(peer),
         PeerProgram.KubeApiServer => PeerProgram.Missing(peer) ?? PeerProgram.Missing(PeerProgram.Etcd),
         _ => DnsProgram.Missing(peer),
     };

@@ -8,6 +8,10 @@ internal static class PeerProgram
     public const string Traefik = "traefik";
     public const string Nginx = "nginx";
     public const string Prometheus = "prometheus";
+
+    /// <summary>A complete build of Prometheus. Debian's lacks Consul service discovery.</summary>
+    public const string FullPrometheus = "prometheus-full";
+
     public const string Promtool = "promtool";
     public const string Moto = "moto_server";
     public const string KubeApiServer = "kube-apiserver";
@@ -20,14 +24,14 @@ internal static class PeerProgram
 
     /// <summary>Returns true if the program is not in Debian and no folder was named for it.</summary>
     public static bool IsOptional(string name) =>
-        name is Nomad or Vault or Traefik or Moto or KubeApiServer or Etcd && Folder.Length == 0;
+        name is Nomad or Vault or Traefik or FullPrometheus or Moto or KubeApiServer or Etcd && Folder.Length == 0;
 
     public static string Locate(string name) => name switch
     {
         Nginx => "/usr/sbin/nginx",
         Prometheus => "/usr/bin/prometheus",
         Promtool => "/usr/bin/promtool",
-        _ => Path.GetFullPath(Path.Combine(Folder, name), Checkout.Root()),
+        _ => Path.GetFullPath(Path.Combine(Folder, name == FullPrometheus ? Prometheus : name), Checkout.Root()),
     };
 
     /// <summary>Returns the reason the program cannot run, or null if it can.</summary>

@@ -11,7 +11,7 @@ public sealed class PrometheusGroupTests : IDisposable
 
     private readonly SecuredCluster _cluster = new();
 
-    [PeerFact(PeerProgram.Prometheus)]
+    [PeerFact(PeerProgram.FullPrometheus)]
     public async Task Targets_follow_all_members_and_have_the_groups_name_as_their_datacenter()
     {
         using var group = new GroupedBackends(_cluster);
@@ -30,7 +30,7 @@ public sealed class PrometheusGroupTests : IDisposable
                     refresh_interval: 1s
             """);
         prometheus.Start(
-            PeerProgram.Locate(PeerProgram.Prometheus), $"--config.file={config}", $"--storage.tsdb.path={prometheus.Folder}/data",
+            PeerProgram.Locate(PeerProgram.FullPrometheus), $"--config.file={config}", $"--storage.tsdb.path={prometheus.Folder}/data",
             "--web.listen-address=127.0.0.1:9090");
         IsolatedApi api = _cluster.CreateApi("http://127.0.0.1:9090");
         await WaitForTargetsAsync(api, "dc1-app@global:passing dc2-app@global:passing dc3-app@global:passing");
