@@ -56,7 +56,7 @@ install_peers() {
 install_programs() {
     install_debian nginx prometheus &&
         install_conda CONSUL_FAST_PEER_PROGRAMS programs \
-            nomad=1.11.3 vault=2.0.1 traefik=3.7.1 moto=5.1.22 kubernetes-server=1.34.3 etcd=3.4.16
+            nomad=1.11.3 vault=2.0.1 traefik=3.7.1 prometheus=2.34.0 moto=5.1.22 kubernetes-server=1.34.3 etcd=3.4.16
 }
 
 # The path must be absolute, because the tests run in other directories.

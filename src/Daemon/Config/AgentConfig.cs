@@ -36,6 +36,8 @@ internal sealed record AgentConfig
 
     public DnsConfig Dns { get; init; } = new();
 
+    public IReadOnlyList<DatacenterGroupConfig> DatacenterGroups { get; init; } = [];
+
     public LimitConfig Limits { get; init; } = new();
 
     public CheckConfig Checks { get; init; } = new();

@@ -239,7 +239,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
     async Task<IReadOnlyList<StatGroup>> IAgentControl.StatsAsync() =>
     [
         .. _role.GetStats(), .. await _pools.StatsAsync(), .. SettingStats.Get(_config, _reloadError), .. _join.GetStats(),
-        .. _dns.GetStats(), .. _externalChecks?.GetStats() ?? [],
+        .. _dns.GetStats(), .. _caches.Groups.GetStats(), .. _externalChecks?.GetStats() ?? [],
     ];
 
     /// <summary>Applies the reloadable settings, or returns the error and changes nothing.</summary>
@@ -393,6 +393,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         var catalog = new CatalogReader(servers, IsServer ? null : _caches.Cache, () => _tokens.Dns, _context.Metrics, logger)
         {
             Fallback = IsServer ? null : new OutageFallback(_config, servers, _local.Agent.State, _timers, _context.Metrics),
+            GroupReader = _caches.GroupReader,
         };
         var responder = new Responder(_config, catalog, VersionToRead, _context.Time, _context.Metrics, logger);
         return new DnsServer(_config, responder, _timers, logger);

@@ -56,6 +56,7 @@ internal sealed class DemoLayout
             retry_join         = [{{lan}}]
             retry_interval     = "100ms"
             ui_config { enabled = true }
+            datacenter_groups { global = ["*"] }
             ports {
               http     = {{ports.Http}}
               dns      = {{ports.Dns}}

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using Consul.Fast.Daemon.Cache.Groups;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Telemetry.Load.Core;
 
@@ -95,6 +96,14 @@ internal sealed class AgentInfo(JsonElement root)
 
     /// <summary>The time since the latest DNS response from a last result.</summary>
     public string StaleDnsElapsed { get; } = GetStat(root, "dns", "stale_if_error_last");
+
+    public GroupStats[] Groups { get; } =
+    [
+        .. root.Field("Stats").Members(DatacenterGroups.MembersStats).Select(group => new GroupStats(
+            group.Name, GetList(root, DatacenterGroups.MembersStats, group.Name),
+            GetList(root, DatacenterGroups.UnavailableStats, group.Name),
+            GetList(root, DatacenterGroups.DeniedStats, group.Name))),
+    ];
 
     private static bool IsSet(JsonElement root, string name) => root.Field("DebugConfig").Flag(name);
 

@@ -67,6 +67,7 @@ internal sealed class ConfigBuilder
             Logging = sections.Logging(),
             Audit = AuditSection.Read(_reader),
             Dns = InterfaceSections.Dns(_reader),
+            DatacenterGroups = DatacenterGroupsSection.Read(_reader),
             Http = InterfaceSections.Http(_reader, addresses),
             Limits = InterfaceSections.Limits(_reader, version),
             Telemetry = InterfaceSections.Telemetry(_reader, version),

@@ -25,6 +25,8 @@ internal static partial class KeyTable
         new("auto_renew.issuer_file", KeyType.String, Description: "A server's intermediate CA and its key. Required on servers."),
         new("auto_renew.lifetime", KeyType.Duration, Reloadable: true, Default: "2160h",
             Description: "The lifetime of the certificates that a server issues. Must be between `10s` and `87600h`."),
+        new("datacenter_groups", KeyType.StringListMap, Reloadable: true,
+            Description: "Maps the name of each [group](../operate/datacenter-groups.md) to its datacenters. `*` stands for all."),
         new("dns_config.stale_if_error", KeyType.Duration, Reloadable: true, Default: "0s",
             Description: "The maximum age of the [last results](../use/dns.md#outages) that a client agent serves while no server is "
                 + "available. Zero disables them. Written by `init`."),
