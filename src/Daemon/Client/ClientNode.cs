@@ -2,7 +2,6 @@ using System.Globalization;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Audit;
 using Consul.Fast.Daemon.Config;
-using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Grpc;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Role;

@@ -1,4 +1,3 @@
-using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Datacenters;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Rpc;

@@ -87,7 +87,7 @@ public sealed class TokenStoreTests : IDisposable
 
         for (int i = 0; i < 2; i++) Assert.Null(tokens.Reload(Config(new AclTokens { Dns = after }, keeps: false), static () => null));
 
-        Assert.Equal((expected, warnings), (tokens.Dns, _log.Lines.Count()));
+        Assert.Equal((expected, warnings), (tokens.Dns, _log.Lines.Count));
         Assert.All(_log.Lines, static line => Assert.StartsWith("Warning: the reload dropped the \"dns\" token", line, StringComparison.Ordinal));
     }
 

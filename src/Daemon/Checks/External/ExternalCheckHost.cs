@@ -1,6 +1,5 @@
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Json;
-using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Telemetry;
