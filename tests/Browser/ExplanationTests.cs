@@ -15,6 +15,7 @@ public sealed class ExplanationTests(Stage stage)
     [InlineData(504, "<html>Gateway Timeout</html>", Unknown + "The agent is not responding.")]
     [InlineData(500, "rpc error getting client: failed to get conn: EOF", Unchanged + "The agent cannot connect to a server.")]
     [InlineData(500, "rpc error making call: No cluster leader", Unchanged + "The cluster has no leader.")]
+    [InlineData(500, "rpc error making call: expected RBRACE got: EOF", Unchanged + "expected RBRACE got: EOF")]
     [InlineData(500, "rpc error making call: invalid name \"EOF\"", Unchanged + "invalid name \"EOF\"")]
     [InlineData(429, "", Unchanged + "The agent or a server has reached a request limit.")]
     public async Task Failed_write_states_its_cause_and_whether_it_may_be_applied(int status, string body, string expected)

@@ -16,10 +16,15 @@ const sizeOf = ({ Key, to }) => 3 * Key.length + (to?.Value?.length ?? 0);
 const contentOf = entry => entry && JSON.stringify([entry.Value ?? '', String(entry.Flags), entry.TTL]);
 export const holds = (entry, wanted) => contentOf(entry) === contentOf(wanted);
 /** Returns whether an entry that was read or written earlier is still the current one. */
-export const isCurrent = (earlier, now) => earlier?.ModifyIndex === unknownIndex ? holds(now, earlier) : earlier?.ModifyIndex === now?.ModifyIndex;
-const inverse = ({ Key, from, to }, written) => ({ Key, from: to && { ...to, Key, ModifyIndex: written?.ModifyIndex ?? unknownIndex }, to: from });
+export const isCurrent = (earlier, now) =>
+  earlier?.ModifyIndex === unknownIndex ? holds(now, earlier) : earlier?.ModifyIndex === now?.ModifyIndex;
+const inverse = ({ Key, from, to }, written) =>
+  ({ Key, from: to && { ...to, Key, ModifyIndex: written?.ModifyIndex ?? unknownIndex }, to: from });
 const deletion = from => ({ Key: from.Key, from, to: null });
-const operationOf = ({ Key, from, to }) => ({ Verb: to ? 'cas' : 'delete-cas', Key, Index: from?.ModifyIndex ?? 0, ...to && { Value: to.Value ?? '', Flags: to.Flags, TTL: to.TTL } });
+const operationOf = ({ Key, from, to }) => ({
+  Verb: to ? 'cas' : 'delete-cas', Key, Index: from?.ModifyIndex ?? 0,
+  ...to && { Value: to.Value ?? '', Flags: to.Flags, TTL: to.TTL },
+});
 
 /**
  * done, unsure: the inverses of the changes that were applied, and that may have been. left: the changes that are not known to be applied.
@@ -48,7 +53,10 @@ async function send(dc, batch) {
  */
 async function applyBatch(dc, batch) {
   let current;
-  const isApplied = async () => (current = await Promise.all(batch.map(({ Key }) => read(dc, Key)))).every((entry, at) => holds(entry, batch[at].to));
+  const isApplied = async () => {
+    current = await Promise.all(batch.map(({ Key }) => read(dc, Key)));
+    return current.every((entry, at) => holds(entry, batch[at].to));
+  };
   const written = await send(dc, batch).catch(error => rethrowUnlessApplied(error, isApplied).then(() => current));
   return written ? { written } : await isApplied() ? { written: current } : { current };
 }
@@ -96,7 +104,8 @@ export async function removeAll(dc, names, seen) {
   // Deleting a tree has no condition, so the transaction also returns what it deletes: a write in the last moment can be restored too.
   const keys = changes.filter(({ Key }) => !folders.some(folder => Key.startsWith(folder)));
   const operations = [...keys.map(operationOf), ...folders.flatMap(Key => [{ Verb: 'get-tree', Key }, { Verb: 'delete-tree', Key }])];
-  const isApplied = async () => !(await readAll(dc, names)).length, inverses = () => [...known.values()].map(entry => inverse(deletion(entry)));
+  const isApplied = async () => !(await readAll(dc, names)).length;
+  const inverses = () => [...known.values()].map(entry => inverse(deletion(entry)));
   try {
     const deleted = await transact(dc, operations).catch(error => rethrowUnlessApplied(error, isApplied).then(() => []));
     if (!deleted) return await apply(dc, changes);
@@ -110,6 +119,16 @@ export async function removeAll(dc, names, seen) {
 
 const reasonOf = ({ error, conflicts }) => error?.message ?? `${otherWriter()} changed ${list(conflicts)}.`;
 const shareOf = (number, total) => `${count(number)} of ${many(total, 'key')}`;
+
+function describe(outcome, verb, name) {
+  const { done, unsure, left, conflicts } = outcome, total = done.length + left.length, subject = name ?? many(total, 'key');
+  const including = conflicts.length ? `, including ${list(conflicts)}, which another client had just written` : '';
+  if (!left.length) return `${verb} ${subject}${including}`;
+  const reason = reasonOf(outcome), possibly = unsure.length ? `, and possibly ${count(unsure.length)} more` : '';
+  if (done.length) return `${verb} ${shareOf(done.length, total)}${possibly}. ${reason}`;
+  if (unsure.length) return `Unconfirmed for ${unsure.length < total ? shareOf(unsure.length, total) : subject}. ${reason}`;
+  return `Nothing was ${verb.toLowerCase()}. ${reason}`;
+}
 
 /** An undo restores every key that it can, because it may hold the only copy. Another attempt continues with the remaining keys. */
 function undoOf(dc, changes) {
@@ -130,9 +149,6 @@ function undoOf(dc, changes) {
  * @param name the name of a single key; omitted to count the keys
  */
 export function report(dc, outcome, verb, name) {
-  const { done, unsure, left, conflicts } = outcome, undoable = [...done, ...unsure], total = done.length + left.length, subject = name ?? many(total, 'key');
-  const words = !left.length ? `${verb} ${subject}${conflicts.length ? `, including ${list(conflicts)}, which another client had just written` : ''}`
-    : done.length ? `${verb} ${shareOf(done.length, total)}${unsure.length ? `, and possibly ${count(unsure.length)} more` : ''}. ${reasonOf(outcome)}`
-      : unsure.length ? `Unconfirmed for ${unsure.length < total ? shareOf(unsure.length, total) : subject}. ${reasonOf(outcome)}` : `Nothing was ${verb.toLowerCase()}. ${reasonOf(outcome)}`;
-  changed(words, undoable.length ? undoOf(dc, undoable) : undefined, unsure.length > 0);
+  const undoable = [...outcome.done, ...outcome.unsure];
+  changed(describe(outcome, verb, name), undoable.length ? undoOf(dc, undoable) : undefined, outcome.unsure.length > 0);
 }
