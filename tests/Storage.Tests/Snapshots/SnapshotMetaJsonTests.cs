@@ -9,8 +9,8 @@ public sealed class SnapshotMetaJsonTests
     [Theory]
     [InlineData("{\"Peers\":\"Y\u00c0==\"}")]
     [InlineData("{\"Peers\":\"Y\\ud800==\"}")]
-    public void Peers_that_are_not_text_are_rejected(string json) => Assert.Equal(
-        "illegal base64 data at input byte 1", Assert.Throws<InvalidDataException>(() => Decode(json)).Message);
+    public void Peers_that_are_not_text_are_rejected(string json) => Assert.Contains(
+        "$.Peers", Assert.Throws<InvalidDataException>(() => Decode(json)).Message, StringComparison.Ordinal);
 
     [Theory]
     [InlineData("Size")]
