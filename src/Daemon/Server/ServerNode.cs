@@ -293,6 +293,8 @@ internal sealed class ServerNode : IAgentRole
         Exception cause = await RaftFailure;
         OutOfMemoryExit.ExitIfCausedBy(cause);
         ServerLog.RaftStopped(Logger, cause.Message);
+        // The agent's own writes would otherwise delay the exit, although this server will learn of no further leader.
+        await _routes.StopHoldingAsync();
         exit();
     }
 

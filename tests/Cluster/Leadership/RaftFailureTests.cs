@@ -12,6 +12,9 @@ public sealed class RaftFailureTests
 
         await cluster.UntilLoggedAsync(server, "exiting, because Raft has stopped");
         Assert.Matches($"Raft has stopped: error=.*{UnknownCommand}", server.Log);
+        TimeSpan start = cluster.Elapsed;
+        (await server.Api.Put("/v1/kv/key", "value")).Expect(500);
+        Assert.InRange(cluster.Elapsed - start, TimeSpan.Zero, TimeSpan.FromSeconds(1));
         await server.StopAsync();
     });
 }

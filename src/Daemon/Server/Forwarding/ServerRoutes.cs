@@ -94,10 +94,16 @@ internal sealed class ServerRoutes : IAsyncDisposable
     }
 
     /// <summary>Fails the RPCs that are waiting for a leader, and the blocking queries that this server serves as a follower.</summary>
+    /// <summary>Fails the RPCs that wait for a leader, now and later.</summary>
+    public async Task StopHoldingAsync()
+    {
+        if (!_stopping.IsCancellationRequested) await _stopping.CancelAsync();
+        _route.Changes.Raise();
+    }
+
     public async ValueTask DisposeAsync()
     {
-        await _stopping.CancelAsync();
-        _route.Changes.Raise();
+        await StopHoldingAsync();
         await _roundsTask;
         _rounds.Stop();
         _stopping.Dispose();
