@@ -96,9 +96,12 @@ public sealed class StateStore(
     public void Replace(IStateCapture capture) => Replace((StateCapture)capture, isReleased: false);
 
     /// <inheritdoc/>
-    /// <remarks>Like a replacement, this ends all blocking queries and subscriptions, whose results would keep rows alive.</remarks>
+    /// <remarks>
+    /// Like a replacement, this ends all blocking queries and subscriptions, whose results would keep rows alive. The results of writes go
+    /// too: only a leader reads them, and the snapshot has its own.
+    /// </remarks>
     public void Release() =>
-        Replace(new StateCapture(ReleasedTables.Create(_current.Tables), WriteResults.CaptureCommitted(), chunks: []), isReleased: true);
+        Replace(new StateCapture(ReleasedTables.Create(_current.Tables), new SavedWriteResults([], [], []), chunks: []), isReleased: true);
 
     public void MarkRecovery(ulong lastIndex)
     {

@@ -334,6 +334,19 @@ public sealed class KvTtlTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Write_results_are_released_with_the_state()
+    {
+        await _server.PutAsync("/v1/operator/raft/state-level?level=2");
+        await new ResultClockStarter(_server.Commands.Envelopes).StartAsync(default);
+        _clock.Advance(TimeSpan.FromSeconds(3));
+        await PutAsync("a");
+
+        _server.Store.Release();
+
+        Assert.Equal(0, _server.Store.WriteResults.Clock);
+    }
+
+    [Fact]
     public async Task Write_results_age_from_the_start_of_a_leadership()
     {
         await _server.PutAsync("/v1/operator/raft/state-level?level=2");
