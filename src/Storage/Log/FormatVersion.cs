@@ -70,6 +70,8 @@ public static class FormatVersion
     {
         lock (s_gate)
         {
+            // A server whose directory was deleted must still save its state.
+            if (!File.Exists(Path.Combine(directory, FileName))) return;
             if (Read(directory) is { Format: < FasterSnapshots } current) Write(directory, current with { Format = FasterSnapshots });
         }
     }
