@@ -56,6 +56,20 @@ public sealed class GroupAclTests
         Assert.InRange(await CountAsync(federation.Ams, "consul_rpc_cross_dc") - rpcs, 1, 11);
     });
 
+    [Fact]
+    public Task Deleted_token_gets_an_error_instead_of_the_members_that_have_not_noticed() => RunAsync(async federation =>
+    {
+        (string accessor, string token) = await federation.CreateTokenAsync(ReadRules);
+        Task<AgentResponse> blocking = federation.GetAsync($"{Web}&index={(await federation.GetAsync(Web, token)).Index}", token);
+        await federation.Cluster.Delay(TimeSpan.FromSeconds(1));
+        (await federation.Ams.Api.Delete($"/v1/acl/token/{accessor}?token={Root}")).Expect(200);
+
+        await federation.RegisterAsync("ams", "web", "warning");
+
+        (await federation.WithinSecondAsync(() => blocking)).Expect(403);
+        (await federation.GetAsync(Web, token)).Expect(403);
+    });
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

@@ -91,6 +91,7 @@ internal sealed class GroupEntry<TRequest, TRow> : CacheEntry
         for (int i = 0; i < _feeds.Length; i++)
         {
             if (_feeds[i].PendingUntil > reading.PendingUntil) reading = reading with { PendingUntil = _feeds[i].PendingUntil };
+            if (_feeds[i].FindRevocation(now) is { } denial) reading = reading with { Revocation = denial };
             bool isPresent = (changed ?? last!.Members)[i].Rows is not null;
             if (isPresent && now - _feeds[i].Entry!.LostAt is { } age && age >= (reading.Age ?? TimeSpan.Zero))
                 reading = reading with { Age = age };
@@ -141,4 +142,7 @@ internal readonly record struct GroupReading<TRequest, TRow>(GroupEntry<TRequest
 
     /// <summary>For how long the oldest of the retained results has not been refreshed; null if all present members are current.</summary>
     public TimeSpan? Age { get; init; }
+
+    /// <summary>The error that replaces the result, because a load balancer would otherwise drop a healthy member; null if none.</summary>
+    public string? Revocation { get; init; }
 }

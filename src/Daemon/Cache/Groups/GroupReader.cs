@@ -35,6 +35,7 @@ internal sealed class GroupReader(DatacenterGroups groups, AgentCache cache)
                 return RpcResult<GroupResult<TRow>>.Fail($"{GoText.Quote(request.Datacenter)} is no longer a datacenter group");
             if (isFirst) permissions = caller?.PermissionsVersion;
             GroupReading<TRequest, TRow> reading = GroupEntry<TRequest, TRow>.Read(cache, query, request, group, caller);
+            if (reading.Revocation is { } denial) return RpcResult<GroupResult<TRow>>.Fail(denial);
             if (isFirst && MustConfirm(query, request, group.Group, reading.Entry))
             {
                 int wakeups = group.Group.Wakeups.Count;

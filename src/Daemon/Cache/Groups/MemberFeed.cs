@@ -22,6 +22,10 @@ internal sealed class MemberFeed<TRequest, TRow>(
     private string? _denial;
 
     private TimeSpan _openedAt;
+    private bool _hasAccepted;
+
+    /// <summary>When the member first denied the token, if it had accepted it before.</summary>
+    private TimeSpan? _revokedAt;
 
     /// <summary>Null until the member is first read, and for a token that is local to another datacenter.</summary>
     public CachedReply<TRequest, IReadOnlyList<TRow>>? Entry { get; private set; }
@@ -38,6 +42,7 @@ internal sealed class MemberFeed<TRequest, TRow>(
         if (Entry is { IsEnded: true, Failure: var (error, failedAt) } && RpcErrors.IsAclDenied(error))
         {
             _denial = error;
+            if (_hasAccepted) (_hasAccepted, _revokedAt) = (false, now);
             if (now - failedAt < GroupTimes.RetryInterval) return MemberResult<TRow>.Missing(member, error, isDenied: true);
         }
 
@@ -45,10 +50,17 @@ internal sealed class MemberFeed<TRequest, TRow>(
         // The entry's own backoff grows to minutes, for which a member that has returned would stay missing.
         if (entry.Phase == FetchPhase.Idle || now - entry.Failure?.At >= GroupTimes.RetryInterval) _ = entry.FetchAsync(now);
         if (entry.Value is not null || entry.Failure is not null) _denial = null;
+        _hasAccepted |= entry.Value is not null;
         return entry.Value is not null && now - (entry.LostAt ?? now) < GroupTimes.Retention
             ? new MemberResult<TRow>(member, entry.Reply.Value, entry.Reply.Meta, entry.Bytes)
             : MemberResult<TRow>.Missing(member, _denial ?? entry.Failure?.Error ?? s_timeout, isDenied: _denial is not null);
     }
+
+    /// <summary>
+    /// Returns the denial if the token has probably been revoked, which the other members notice only at their next change. If the agent
+    /// still accepts the token later, only this member has lost it.
+    /// </summary>
+    public string? FindRevocation(TimeSpan now) => now - _revokedAt < GroupTimes.Retention ? _denial : null;
 
     /// <summary>Waits until the entry is as current as the member's leader. Does not require the cache's lock.</summary>
     public async Task CatchUpAsync(CancellationToken cancellation)
