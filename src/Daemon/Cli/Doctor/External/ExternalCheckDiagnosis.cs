@@ -53,7 +53,7 @@ internal sealed class ExternalCheckDiagnosis(DoctorClient client, Diagnosis diag
             names => mayBeHidden
                 ? $"cannot verify that an agent runs {names} (requires key:read on {GroupLock.KeyPrefix})"
                 : $"no agent runs {names}, so the status never changes. Enable external_checks on an agent, and give the node the "
-                    + "metadata that it selects, by default external-node=true");
+                    + "metadata that it selects, by default external-node=true. If both are set, check that agent's external_checks.token");
         Report(
             Severity.Warning, [.. byGroups[2].SelectMany(static node => node.Definitions)],
             static names => $"several groups run {names}, and overwrite each other's results. Give each its own external_checks.node_meta");

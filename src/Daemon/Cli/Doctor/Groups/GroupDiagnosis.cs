@@ -41,7 +41,7 @@ internal sealed class GroupDiagnosis(Diagnosis diagnosis, Remedies remedies)
         diagnosis.AddAdvisory(
             Areas.Federation,
             $"some lookups in {subject} omit {NameList.Format(group.Denied)}, where their token is not valid. "
-            + "Use global tokens, also for DNS");
+            + "Use global tokens, also for DNS. If the token is global and exists, check the ACL replication there");
     }
 }
 
