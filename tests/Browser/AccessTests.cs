@@ -59,6 +59,24 @@ public sealed class AccessTests(Stage stage, GuardedStage guarded) : IClassFixtu
     }
 
     [BrowserFact]
+    public async Task Editing_keeps_the_identities_that_share_a_name()
+    {
+        string id = (await guarded.PutAsync("acl/role", """
+            {"Name":"agents","NodeIdentities":[{"NodeName":"n","Datacenter":"dc1"},{"NodeName":"n","Datacenter":"dc2"}]}
+            """)).GetProperty("ID").GetString()!;
+        await using Tab tab = await guarded.SignInAsync(stage.Browser.Tools, GuardedStage.Master);
+        await tab.Move($"{guarded.Root}dc1/acls/roles/{id}");
+        await tab.Click("Edit");
+        await tab.Sees("n in dc2");
+        await tab.Type("Add to nodes", "m");
+        await tab.Press("Enter");
+        await tab.Click("Save");
+        await tab.Sees("Saved role agents");
+
+        Assert.Equal(3, (await guarded.GetAsync($"acl/role/{id}")).GetProperty("NodeIdentities").GetArrayLength());
+    }
+
+    [BrowserFact]
     public async Task Saving_does_not_silently_overwrite_a_concurrent_change()
     {
         string id = (await guarded.PutAsync("acl/role", """{"Name":"both"}""")).GetProperty("ID").GetString()!;

@@ -103,6 +103,20 @@ public sealed class BulkTests(Stage stage, GuardedStage guarded) : IClassFixture
     }
 
     [BrowserFact]
+    public async Task All_keys_of_a_large_folder_are_deleted_in_one_write_if_each_is_selected()
+    {
+        (await stage.Agent.Api.Put("/v1/operator/kv-history/each/")).Expect(200);
+        await stage.Agent.FillAsync("each/app/", 70);
+        await using Tab tab = await stage.OpenAsync("dc1/kv/each/app/");
+        await tab.Resize(1280, 4000);
+        await tab.SelectAsync([.. Enumerable.Range(0, 70).Select(static i => $"{i:0000}")]);
+        await tab.Click("Delete");
+        await tab.ConfirmDeletionAsync(70, "each/app/");
+        await tab.Click("Folder history");
+        await tab.Sees("Deleted 70\u00a0keys in each/app/");
+    }
+
+    [BrowserFact]
     public async Task Deleting_a_large_folder_loses_no_concurrent_write()
     {
         await stage.Agent.FillAsync("racing/app/", 70);

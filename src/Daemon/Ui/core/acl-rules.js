@@ -37,6 +37,7 @@ const scopesIn = (rules, isLegacy) => itemsIn(rules).filter(({ labels, value }) 
 /** Rewrites the agent's positions, and its errors that name Go's types. */
 export const withLines = text => text.replace(/(^|, )(?:Failed to parse ACL rules: )?At (\d+):\d+: /g, (_, comma, line) => `${comma && '. '}Line ${line}: `)
   .replace(/root\.\S+ unknown type for string \*ast\.\w+/, 'expected a level in quotes, such as "read"')
+  .replace(/Unknown token: \d+:\d+ IDENT (\S+)/, 'put $1 in quotes')
   .replace('unknown slice type: *ast.LiteralType', 'expected a name and a block, such as key "name" { policy = "read" }');
 
 /** Explains the agent's rejection of rules. The error for an invalid level has no position, but quotes the rule. */

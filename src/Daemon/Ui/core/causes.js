@@ -33,6 +33,7 @@ const phrases = [
   [/(?:\* )?invalid config key "(.*)"/g, '$1 is not a known field.'],
   [/^service (".*") has protocol (".*"), which is incompatible with L7.*/,
     'Permissions need HTTP, but $1 uses $2. Set Protocol = "http" in its service-defaults config entry.'],
+  [/^Request body\((\d+) bytes\) too large, max size: (\d+) bytes.*/s, 'A value of $1 bytes exceeds the limit of $2 bytes.'],
   [/^time: .*duration (".*")$/, '$1 is not a duration. Use a value such as 90m or 24h.'],
 ];
 const reword = cause => phrases.reduce((text, [pattern, replacement]) => text.replace(pattern, replacement), cause);

@@ -28,9 +28,9 @@ const operationOf = ({ Key, from, to }) => ({
 
 /**
  * done, unsure: the inverses of the changes that were applied, and that may have been. left: the changes that are not known to be applied.
- * conflicts: the keys that were modified concurrently. error: the failure that stopped the rest.
+ * conflicts: the keys that were modified concurrently. error: the failure that stopped the rest. writes: the applied batches.
  */
-const outcomeWith = fields => ({ done: [], unsure: [], left: [], conflicts: [], error: null, ...fields });
+const outcomeWith = fields => ({ done: [], unsure: [], left: [], conflicts: [], error: null, writes: 0, ...fields });
 
 function takeBatch(pending) {
   let end = 1, size = sizeOf(pending[0]);
@@ -73,6 +73,7 @@ export async function apply(dc, changes, skipsConflicts = false) {
       Object.assign(outcome, { error, unsure: error.isUnknown ? batch.map(change => inverse(change)) : [] });
       pending.unshift(...batch);
     } else if (written) {
+      outcome.writes++;
       outcome.done.push(...batch.map(change => inverse(change, written.find(entry => entry?.Key === change.Key))));
     } else {
       // Retrying a batch in which no index differs could fail forever.
@@ -95,7 +96,8 @@ export async function apply(dc, changes, skipsConflicts = false) {
  */
 export async function removeAll(dc, names, seen) {
   const changes = seen.map(deletion), folders = names.filter(name => name.endsWith('/'));
-  if (changes.length <= mostTogether || names.length + folders.length > mostTogether) return apply(dc, changes);
+  if (changes.length <= mostTogether) return apply(dc, changes);
+  if (names.length + folders.length > mostTogether) return removeMany(dc, names, seen);
   const known = new Map(seen.map(entry => [entry.Key, entry])), isUnseen = entry => known.get(entry.Key)?.ModifyIndex !== entry.ModifyIndex;
   const unseen = (await readAll(dc, names)).filter(isUnseen), modified = unseen.filter(({ Key }) => known.has(Key));
   if (modified.length) return outcomeWith({ left: changes, conflicts: modified.map(({ Key }) => Key) });
@@ -117,13 +119,22 @@ export async function removeAll(dc, names, seen) {
   }
 }
 
+/** Deletes more names than fit in one transaction. That is still one write if they are all that their folder holds. */
+async function removeMany(dc, names, seen) {
+  const folder = names[0].replace(/[^/]*\/?$/, ''), isInFolder = folder && names.every(name => name.startsWith(folder));
+  const whole = isInFolder && await removeAll(dc, [folder], seen);
+  // A token may write each key, but not the whole folder.
+  return whole && (whole.done.length || whole.error?.kind !== 'denied') ? whole : apply(dc, seen.map(deletion));
+}
+
 const reasonOf = ({ error, conflicts }) => error?.message ?? `${otherWriter()} changed ${list(conflicts)}.`;
 const shareOf = (number, total) => `${count(number)} of ${many(total, 'key')}`;
 
 function describe(outcome, verb, name) {
   const { done, unsure, left, conflicts } = outcome, total = done.length + left.length, subject = name ?? many(total, 'key');
   const including = conflicts.length ? `, including ${list(conflicts)}, which another client had just written` : '';
-  if (!left.length) return `${verb} ${subject}${including}`;
+  const parts = outcome.writes > 1 && verb === 'Deleted' ? `, in ${outcome.writes} writes that the history lists separately` : '';
+  if (!left.length) return `${verb} ${subject}${including}${parts}`;
   const reason = reasonOf(outcome), possibly = unsure.length ? `, and possibly ${count(unsure.length)} more` : '';
   if (done.length) return `${verb} ${shareOf(done.length, total)}${possibly}. ${reason}`;
   if (unsure.length) return `Unconfirmed for ${unsure.length < total ? shareOf(unsure.length, total) : subject}. ${reason}`;

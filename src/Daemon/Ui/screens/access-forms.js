@@ -33,16 +33,17 @@ const field = (label, value, onChange, more = {}) => h('label', {}, h('span', {}
 /** Policies, roles and identities are selected by name. Entries that stay selected keep all their fields. */
 function grantFields(dc, item, names, set, hasRoles) {
   const pick = (label, key, all, nameOf, make, hint) => {
-    const now = item[key] ?? [];
+    // One service can have several identities, for different datacenters.
+    const byName = Map.groupBy(item[key] ?? [], each => nameOf(each));
     // Identities accept unknown names, because a service or node needs its identity before it can register.
-    return picks({ label, names: all, free: key.endsWith('Identities'), chosen: now.map(nameOf), hint, onChange: chosen => set({ [key]: chosen.map(name => now.find(each => nameOf(each) === name) ?? make(name)) }) });
+    return picks({ label, names: all, free: key.endsWith('Identities'), chosen: [...byName.keys()], hint, onChange: chosen => set({ [key]: chosen.flatMap(name => byName.get(name) ?? make(name)) }) });
   };
   const named = (label, key, all) => pick(label, key, all.map(each => each.Name), each => each.Name, name => ({ ID: all.find(each => each.Name === name).ID, Name: name }));
   return [
     named('Policies', 'Policies', names.policies),
     hasRoles && named('Roles', 'Roles', names.roles),
     pick('Services', 'ServiceIdentities', names.services, each => each.ServiceName, ServiceName => ({ ServiceName }), 'Can register these services and their proxies, and discover all others.'),
-    pick('Nodes', 'NodeIdentities', names.nodes, each => each.NodeName, NodeName => ({ NodeName, Datacenter: dc }), 'Can register these nodes, as their agents do.')];
+    pick('Nodes', 'NodeIdentities', names.nodes, ({ NodeName, Datacenter }) => Datacenter === dc ? NodeName : `${NodeName} in ${Datacenter}`, NodeName => ({ NodeName, Datacenter: dc }), 'Can register these nodes, as their agents do.')];
 }
 
 const ids = all => (all ?? []).map(({ ID }) => ({ ID }));

@@ -3,7 +3,7 @@ import { h } from '../core/view.js';
 import { changed } from '../core/changes.js';
 import { parse, stringify } from '../core/json.js';
 import { apply, holds, mostTogether, removeAll, report } from '../core/key-writes.js';
-import { readAll, readTree } from '../core/store.js';
+import { addressable, readAll, readTree } from '../core/store.js';
 import { list, many } from '../core/words.js';
 import { confirm, openDialog } from '../parts/dialog.js';
 import { save as download } from '../parts/text-facts.js';
@@ -48,7 +48,7 @@ export async function deleteKeys(dc, names, folder) {
 function parseExport(text) {
   try {
     const all = parse(text).map(({ key, flags, value }) => ({ Key: key, Flags: flags ?? 0, Value: value ?? '' }));
-    if (!all.every(({ Key, Flags, Value }) => typeof Key === 'string' && Key && typeof Value === 'string' && /^\d+$/.test(Flags))) return null;
+    if (!all.every(({ Key, Flags, Value }) => typeof Key === 'string' && Key && typeof Value === 'string' && /^\d+$/.test(Flags) && BigInt(`${Flags}`) < 2n ** 64n)) return null;
     return [...new Map(all.map(entry => [entry.Key, { ...entry, Value: btoa(atob(entry.Value)) }])).values()];
   } catch {
     return null;
@@ -63,10 +63,12 @@ export async function importKeys(dc, file) {
   const fresh = wanted.filter(({ Key }) => !known.has(Key));
   // An export has no TTLs, so a TTL alone is no difference.
   const other = wanted.filter(entry => known.has(entry.Key) && !holds({ ...known.get(entry.Key), TTL: undefined }, entry));
+  const unreadable = fresh.map(({ Key }) => Key).filter(key => !addressable(key));
   const chosen = await openDialog('Import keys', close => [
     h('h2', {}, `Import ${file.name} into ${dc}?`),
     h('p', {}, `${many(fresh.length, 'key')} would be created, ${wanted.length - fresh.length - other.length} already exist with the same value.`),
     other.length > 0 && h('p', {}, `${many(other.length, 'key')} would be overwritten: ${list(other.map(({ Key }) => Key))}.`),
+    unreadable.length > 0 && h('p', {}, `The commands cannot read ${list(unreadable)}, because a URL cannot express such a name.`),
     h('footer', {},
       h('button', { onclick: () => close() }, 'Cancel'),
       other.length > 0 && h('button', { onclick: () => close([...fresh, ...other]) }, 'Import all'),
