@@ -83,6 +83,12 @@ internal sealed class CheckedCluster(VirtualCluster cluster, OperatorCa ca, Chec
             Check = new { Name = "port", ServiceID = name, Status = status, Definition = definition },
         });
         (await Api.Put("/v1/catalog/register", body)).Expect(200);
+        // The tests read any server's own state, so that they can read it during an election.
+        foreach (ClusterAgent server in Servers.Where(static each => each.IsRunning))
+        {
+            await cluster.UntilAsync(
+                async () => (await server.Api.Get($"/v1/health/checks/{name}?stale")).Expect(200).Json.GetArrayLength() == 1, $"{name} on {server}");
+        }
     }
 
     public async Task<(string Status, string Output, ulong Index)> ReadCheckAsync(string service)

@@ -124,7 +124,8 @@ public sealed class ExternalCheckTests
 
         await setup.UntilOutputAsync("db", "refused");
         await setup.Cluster.UntilAsync(
-            async () => (await setup.Api.Get(CheckedCluster.LockKey + "?raw")).Text.Contains("lacks service:write on \\\"search", StringComparison.Ordinal),
+            async () => (await setup.Api.Get(CheckedCluster.LockKey + "?raw")).Json.GetProperty("Problem").GetString()
+                == "its token lacks service:write on \"search\"",
             "the problem in the lock's value");
         Assert.Equal("passing", (await setup.ReadCheckAsync("search")).Status);
     });

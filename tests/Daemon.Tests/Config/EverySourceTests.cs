@@ -99,6 +99,7 @@ public sealed class EverySourceTests : IDisposable
     {
         JsonValueKind.True => false,
         JsonValueKind.Number => 1,
+        JsonValueKind.Array => new JsonArray("other"),
         JsonValueKind.Object => new JsonObject(value.AsObject().Select(static pair => KeyValuePair.Create(pair.Key, (JsonNode?)Vary(pair.Value!)))),
         _ => "other",
     };

@@ -48,7 +48,7 @@ public sealed class NewerMeshTests
     {
         using Agent agent = await Agent.StartAsync(new AgentOptions
         {
-            Config = $$"""{"api_version":"{{version}}","connect":{"enabled":true},"ports":{"grpc_tls":-1} }""",
+            Config = $$"""{"api_version":"{{version}}","initial_state_level":0,"connect":{"enabled":true},"ports":{"grpc_tls":-1} }""",
         });
         await Until.True(async () => (await agent.Api.Get("/v1/discovery-chain/web")).Status == 200, "the CA is configured");
         (await agent.Api.Put("/v1/config", """{"Kind":"service-defaults","Name":"web","Protocol":"http"}""")).Expect(200);

@@ -36,7 +36,7 @@ public sealed class ForeignClusterTests : IDisposable
     [PeerFact(ConsulAgent.Older)]
     public async Task Consul_server_that_bootstraps_by_mistake_leaves_our_cluster_intact()
     {
-        MixedServer[] ours = await StartClusterAsync(ours: true);
+        MixedServer[] ours = await StartClusterAsync(ours: true, AgentOptions.LevelZeroFlag);
         MixedServer stray = Launch("stray", ours: false, "-bootstrap-expect=1");
         await Until.True(() => stray.PutAsync("/v1/kv/stray", "1"), "the stray server is a leader");
         Assert.True(await stray.PutAsync($"/v1/agent/join/{ours[0].LanAddress}", ""));
