@@ -246,6 +246,8 @@ internal static class KnownMetrics
         new(Sample, "txn.apply", "Milliseconds to apply a transaction with writes"),
         new(Sample, "txn.read", "Milliseconds to handle a read-only transaction"),
         new(Gauge, "version", "Always 1, labeled with the Consul version that this agent implements"),
+        new(Gauge, "write_results.automatic", "The retained results of writes that agents identified themselves", ServerOnly: true),
+        new(Gauge, "write_results.keyed", "The retained results of writes with an idempotency key", ServerOnly: true),
     ];
 
     public static IEnumerable<MetricDefinition> For(bool server) => All.Where(metric => server || !metric.ServerOnly);
