@@ -1,10 +1,11 @@
 // Translates the API's errors, which are written for programs, into a cause and a remedy.
 const rpcPrefixes = /^((rpc(insecure)? error making call|(raft )?apply failed|Failed to apply [a-z -]+ request): )*/;
 const doctor = 'If this persists, run "consul-fast doctor".';
-const lostConnection = new RegExp(`^((read|write)( tcp \\S+)?: )*(${[
+const losses = [
   '(unexpected )?EOF', '(stream|session) (closed|shutdown)', 'connection (reset( by peer)?|write timeout)', 'broken pipe',
   'i/o (deadline reached|timeout)', 'keepalive timeout', 'context (canceled|deadline exceeded)',
-].join('|')})$`);
+];
+const lostConnection = new RegExp(`^((read|write)( tcp \\S+)?: )*(${losses.join('|')})$`);
 
 /** [the API's text, its explanation, whether it can follow an applied write]. Patterns are anchored, because errors quote users' text. */
 const causes = [
