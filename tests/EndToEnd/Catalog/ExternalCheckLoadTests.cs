@@ -27,13 +27,9 @@ public sealed class ExternalCheckLoadTests(ITestOutputHelper log)
         using var stop = new CancellationTokenSource();
         Task serving = AcceptAsync(target, stop.Token);
         using Agent server = await Agent.StartRegisteredAsync(new AgentOptions { Flags = [AgentOptions.RelaxedGossipFlag] });
-        using Agent runner = await Agent.StartRegisteredAsync(new AgentOptions
-        {
-            Server = false,
-            NodeName = "runner",
-            Config = """{"external_checks":{"enabled":true,"allowed_networks":["127.0.0.1/32"]}}""",
-            Flags = [$"-retry-join={server.LanAddress}", AgentOptions.RelaxedGossipFlag],
-        });
+        using var clients = new Cluster();
+        Agent runner = await clients.ClientAsync(
+            "runner", "\"external_checks\":{\"enabled\":true,\"allowed_networks\":[\"127.0.0.1/32\"]}", $"-retry-join={server.LanAddress}");
         for (int node = 0; node < Nodes; node++)
             (await server.Api.Put("/v1/catalog/register", CreateNode($"db-{node}", target.LocalEndpoint))).Expect(200);
         await Until.True(
