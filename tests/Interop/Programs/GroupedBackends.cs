@@ -21,10 +21,11 @@ internal sealed class GroupedBackends(SecuredCluster cluster) : IDisposable
         }
     }
 
-    /// <summary>The node names differ, because Traefik keeps only one of the instances with the same node name and service ID.</summary>
+    /// <summary>The nodes' names and IDs differ, because Traefik identifies an instance and its health by them and the service ID.</summary>
     public async Task RegisterAsync(string datacenter, string status) =>
-        (await cluster.Client.Api.PutAsync($"/v1/catalog/register?dc={datacenter}", $$"""
-            {"Node": "{{datacenter}}-app", "Address": "127.0.0.1",
+        (await cluster.Client.Api.PutAsync("/v1/catalog/register", $$"""
+            {"Datacenter": "{{datacenter}}", "Node": "{{datacenter}}-app", "Address": "127.0.0.1",
+             "ID": "00000000-0000-0000-0000-000000000{{datacenter}}",
              "Service": {"ID": "web", "Service": "web", "Port": {{_backends[datacenter].Port}},
                          "Tags": ["traefik.enable=true", "traefik.http.routers.web.rule=PathPrefix(`/`)"]},
              "Check": {"Name": "web", "ServiceID": "web", "Status": "{{status}}"} }
