@@ -54,9 +54,10 @@ internal sealed class RequestMemory
     {
         long watches = Interlocked.Increment(ref _watches);
         if (watchesMax == long.MaxValue) return true;
-        // Only connections reduce the share of the watches; the KV store alone does not.
-        return watches <= watchesMax
-            && (watches <= Volatile.Read(ref _connections) || UsedBytes <= Budget.WatchesBytes || UsedBytes <= LimitBytes);
+        if (watches > watchesMax) return false;
+        // The KV store alone does not reduce the share of the watches, but no watch may cause connections to be closed.
+        return watches <= Volatile.Read(ref _connections) || UsedBytes <= LimitBytes
+            || (!MayBecomeOverdrawn && UsedBytes <= Budget.WatchesBytes);
     }
 
     public void RemoveWatch() => Interlocked.Decrement(ref _watches);

@@ -44,6 +44,19 @@ public sealed class RequestMemoryTests
     }
 
     [Fact]
+    public void Watches_beside_a_full_store_are_rejected_before_they_close_connections()
+    {
+        _storeBytes = s_budget.KvStoreBytes;
+        for (int i = 0; i < 300; i++) Assert.True(_memory.TryAddConnection(ConnectionBytes));
+
+        int watches = 0;
+        while (_memory.AddWatch(s_watchesMax)) watches++;
+
+        Assert.InRange(watches, 3000, s_watchesMax);
+        Assert.False(_memory.IsOverdrawn);
+    }
+
+    [Fact]
     public void Store_takes_back_its_share_only_after_it_has_grown_considerably()
     {
         FillWithConnections();
@@ -73,6 +86,7 @@ public sealed class RequestMemoryTests
 
             long total = store + (watches * WatchBytes) + (connections * ConnectionBytes) + (2 * memory.Replies.BytesMax);
             Assert.InRange(total, 1, s_budget.LimitBytes - (16 * MiB));
+            Assert.False(memory.IsOverdrawn);
         }
     }
 
