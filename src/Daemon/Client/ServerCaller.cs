@@ -58,7 +58,7 @@ internal sealed class ServerCaller(
             using AttemptScope scope = OpenScope(server, method, request, mayMove: history.Moves < OverdueWatch.MovesMax);
             RpcResponse<RpcResult<TReply>> response = await SendAsync(server, method, request, scope.Token);
             AttemptEnd end = scope.Finish(response.Outcome);
-            if (response.IsSuccess) return Accept(server, method.AsRead(request), response.Value);
+            if (response.IsSuccess) return Accept(server, method.AsRead(request), request as IIdentifiedWrite, response.Value);
 
             FailedAttempt failed = Describe(method, request, response, end, sentAt);
             Report(server, failed);
@@ -128,9 +128,10 @@ internal sealed class ServerCaller(
         method.IsPromptRead(request) && method.AsRead(request) is { WasQueued: false }
             ? _hedger.CallAsync(server, method, request, cancellation) : pool.CallAsync(server, method.Call, request, cancellation);
 
-    private RpcResult<TReply> Accept<TReply>(RpcServerAddress server, QueryRequest? read, in RpcResult<TReply> reply)
+    private RpcResult<TReply> Accept<TReply>(RpcServerAddress server, QueryRequest? read, IIdentifiedWrite? write, in RpcResult<TReply> reply)
     {
         if (read is not null && ServerLag.IsShownBy(server, read, reply.Meta)) servers.RequestProbe(server);
+        if (read is null && write is not null) WriteIds?.OnWritten(write, reply.Meta.Notices);
         return reply;
     }
 

@@ -13,6 +13,7 @@ internal sealed class WriteIdSupport(OutdatedServers outdated, string datacenter
     /// <summary>The live servers whose cluster has the required state level, with the primary datacenter that each names.</summary>
     private readonly Dictionary<string, string> _announcers = new(StringComparer.Ordinal);
     private volatile bool _isAnnounced;
+    private volatile bool _isDeclined;
 
     /// <summary>How the servers redirect writes; null unless they agree on the primary datacenter.</summary>
     private volatile PrimaryRouting? _routing;
@@ -21,7 +22,13 @@ internal sealed class WriteIdSupport(OutdatedServers outdated, string datacenter
     public bool IsForwarded => outdated.AllAccept(WriteId.Level, datacenter);
 
     /// <summary>Returns whether this agent adds an ID to a write.</summary>
-    public bool NeedsId(IIdentifiedWrite write) => write.WriteId is null && Covers(write);
+    public bool NeedsId(IIdentifiedWrite write) => write.WriteId is null && !_isDeclined && Covers(write);
+
+    /// <summary>Records whether the leader that applied a write accepts further IDs.</summary>
+    public void OnWritten(IIdentifiedWrite write, WriteNotices notices)
+    {
+        if (IsLocal(write.Datacenter)) _isDeclined = notices.DeclinesIds;
+    }
 
     /// <summary>Returns whether the servers are known to honor an ID on a write.</summary>
     public bool Covers(IIdentifiedWrite write) => _isAnnounced && IsLocal(write.Datacenter) && IsForwarded;

@@ -27,7 +27,8 @@ internal sealed record ServerRaft(
         var node = new Deferred<RaftNode>();
         var recorder = new LevelRecorder(storage, () => node.Value, agent.Time, logger);
         var store = new StateStore(
-            new WatchHub(agent.Timers), agent.Time, agent.Metrics, agent.Loggers.CreateLogger("agent.fsm"), config.Limits.KvChangeLogSize)
+            new WatchHub(agent.Timers), agent.Time, agent.Metrics, agent.Loggers.CreateLogger("agent.fsm"), config.Limits.KvChangeLogSize,
+            new WriteResultMemory(MemoryBudget.Process.WriteIdBytes, MemoryBudget.Process.WriteResultBytes))
         {
             LevelApplying = recorder.Record,
             ReplayEnd = storage.Log.LastIndex,

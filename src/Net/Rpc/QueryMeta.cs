@@ -9,8 +9,9 @@ public readonly record struct QueryMeta(ulong Index, long LastContactNs, bool Kn
 {
     private const int FilteredBit = 0x80;
 
-    /// <summary><see cref="FilteredByAcls"/> and <see cref="Notices"/> share a byte, which keeps this struct at 32 bytes.</summary>
+    /// <summary><see cref="FilteredByAcls"/> and <see cref="Origin"/> share a byte, which keeps this struct at 32 bytes.</summary>
     private readonly byte _flags;
+    private readonly byte _notices;
 
     public QueryMeta(ulong index, TimeSpan lastContact, bool knownLeader)
         : this(index, lastContact.Ticks * TimeSpan.NanosecondsPerTick, knownLeader)
@@ -25,7 +26,11 @@ public readonly record struct QueryMeta(ulong Index, long LastContactNs, bool Kn
     }
 
     /// <summary>Where this process got the result. Never sent over the wire.</summary>
-    public ResultOrigin Origin { get; init; }
+    public ResultOrigin Origin
+    {
+        get => (ResultOrigin)(_flags & ~FilteredBit);
+        init => _flags = (byte)((_flags & FilteredBit) | (byte)value);
+    }
 
     /// <summary>How stale a cache hit may be, in whole seconds. Never sent over the wire.</summary>
     public int CacheAgeSeconds { get; init; }
@@ -36,8 +41,8 @@ public readonly record struct QueryMeta(ulong Index, long LastContactNs, bool Kn
     /// <summary>The only metadata of a write.</summary>
     public WriteNotices Notices
     {
-        get => WriteNotices.Unpack(_flags);
-        init => _flags = (byte)((_flags & FilteredBit) | value.Pack());
+        get => WriteNotices.Unpack(_notices);
+        init => _notices = value.Pack();
     }
 
     public bool IsCached => Origin is ResultOrigin.CacheHit or ResultOrigin.CacheMiss;

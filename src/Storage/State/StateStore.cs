@@ -16,9 +16,10 @@ namespace Consul.Fast.Storage.State;
 /// <param name="metrics">Records the apply time of each command; may be null.</param>
 /// <param name="logger">Logs skipped commands and records; may be null.</param>
 /// <param name="kvLogBytes">The size of the KV change log.</param>
+/// <param name="resultMemory">Null for no limit.</param>
 public sealed class StateStore(
-    WatchHub watches, TimeProvider time, IMetrics? metrics = null, ILogger? logger = null, long kvLogBytes = StateStore.DefaultKvLogBytes)
-    : IStateMachine
+    WatchHub watches, TimeProvider time, IMetrics? metrics = null, ILogger? logger = null, long kvLogBytes = StateStore.DefaultKvLogBytes,
+    WriteResultMemory? resultMemory = null) : IStateMachine
 {
     public const int DefaultKvLogBytes = 4 << 20;
 
@@ -41,7 +42,7 @@ public sealed class StateStore(
 
     public WatchHub Watches { get; } = watches;
 
-    public WriteResults WriteResults { get; } = new(metrics ?? NoMetrics.Instance);
+    public WriteResults WriteResults { get; } = new(metrics ?? NoMetrics.Instance, time, resultMemory ?? WriteResultMemory.Unlimited);
 
     /// <summary>Called with a state's level before the state is published, if the level may have changed. May block or throw.</summary>
     public Action<int>? LevelApplying { get; init; }

@@ -56,5 +56,5 @@ internal sealed class ScriptedServer : IProtocolHandlers, IAsyncDisposable
     }
 
     private static RpcResult<bool> Verdict(RpcResult<string> result) =>
-        result.Error is { } error ? RpcResult<bool>.Fail(error) : RpcResult<bool>.Ok(true);
+        result.Error is { } error ? RpcResult<bool>.Fail(error) : RpcResult<bool>.Ok(true).With(result.Meta.Notices);
 }

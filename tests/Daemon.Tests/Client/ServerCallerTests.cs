@@ -241,6 +241,28 @@ public sealed class ServerCallerTests : AsyncDisposableTest
     }
 
     [Fact]
+    public async Task Write_gets_no_id_while_the_leader_declines_them()
+    {
+        await using var server = new ScriptedServer("a", static call => call switch
+        {
+            1 => RpcResult<string>.Ok("x").With(new WriteNotices { DeclinesIds = true }),
+            2 or 4 => RpcResult<string>.Fail(RpcErrors.MakingCallPrefix + RpcErrors.EndOfFile),
+            _ => "x",
+        });
+        _servers.Add(server.Address);
+        var ids = new WriteIdSupport(new OutdatedServers(), "dc1");
+        ids.OnMemberEvent(new MemberEvent(
+            MemberEventKind.Join, TestMembers.ServerMember("a", (ServerTags.LevelTag, "2"), (ServerTags.ClusterLevelTag, "2"))));
+        ServerCaller caller = Caller(hold: TimeSpan.FromSeconds(7), ids: ids);
+
+        List<bool> succeeded = [];
+        for (int i = 0; i < 4; i++) succeeded.Add((await Write(caller)).Error is null);
+
+        Assert.Equal([true, false, true, true], succeeded);
+        Assert.Equal(5, server.Calls);
+    }
+
+    [Fact]
     public async Task Overload_rejection_of_a_retry_reports_the_unknown_outcome()
     {
         await using var server = new ScriptedServer(

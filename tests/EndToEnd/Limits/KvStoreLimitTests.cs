@@ -40,12 +40,14 @@ public sealed class KvStoreLimitTests
     {
         using Agent server = await Agent.StartRegisteredAsync(new AgentOptions { Environment = HeapLimit.Variables(75) });
         int written = 0;
-        while ((await server.Api.Put("/v1/txn", $"[{string.Join(',', Enumerable.Range(0, 128)
+        AgentResponse response;
+        while ((response = await server.Api.Put("/v1/txn", $"[{string.Join(',', Enumerable.Range(0, 128)
             .Select(_ => $$$"""{"KV":{"Verb":"set","Key":"d/{{{written++:D7}}}","Value":"MTIzNDU2Nzg="}}"""))}]")).Status == 200)
         {
             Assert.InRange(written, 1, 1_000_000);
         }
 
+        response.Expect(507);
         (await server.Api.Put("/v1/snapshot", (await server.Api.Get("/v1/snapshot")).Expect(200).Body)).Expect(200);
 
         (await server.Api.Delete("/v1/kv/d/?recurse")).Expect(200);

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net.Sockets;
 using System.Text;
 using Consul.Fast.Tests.Harness;
@@ -44,6 +45,31 @@ public sealed class SmallHeapTests
         AgentResponse[] responses = await Task.WhenAll(Enumerable.Range(0, 100).Select(i => agent.Api.Put($"/v1/kv/a?flags={i}", value)));
 
         Assert.All(responses, static response => response.Expect(200));
+    }
+
+    /// <summary>The share of 48 MiB holds 31,457 IDs. Those of the writes in flight come on top.</summary>
+    [Fact]
+    public async Task Burst_of_writes_leaves_no_more_ids_than_fit()
+    {
+        using Agent server = await Agent.StartRegisteredAsync(new AgentOptions
+        {
+            Environment = HeapLimit.Variables(48),
+            Flags = ["""-hcl=telemetry { prometheus_retention_time = "1h" }"""],
+        });
+        using Agent client = await Agent.StartRegisteredAsync(
+            new AgentOptions { Server = false, NodeName = "c1", Flags = [$"-retry-join={server.LanAddress}"] });
+
+        await WriteAsync(server, 30_000);
+        await WriteAsync(client, 5000);
+        await WriteAsync(server, 3000);
+
+        string gauge = (await server.Api.Get("/v1/agent/metrics?format=prometheus")).Text.Split('\n')
+            .Single(static line => line.StartsWith("consul_", StringComparison.Ordinal) && line.Contains("write_results_automatic"));
+        Assert.InRange(double.Parse(gauge.Split(' ')[^1], CultureInfo.InvariantCulture), 1, 32_000);
+
+        static Task WriteAsync(Agent agent, int count) => Parallel.ForAsync(
+            0, count, new ParallelOptions { MaxDegreeOfParallelism = 64 },
+            async (n, _) => (await agent.Api.Put($"/v1/kv/{n % 100}", $"{count} {n}")).Expect(200));
     }
 
     private static Task<Agent> StartAsync() => Agent.StartAsync(new AgentOptions { Environment = HeapLimit.Variables(HeapMiB) });

@@ -16,10 +16,10 @@ internal sealed class StateFixture : IDisposable
 
     private readonly TimerWheel _timers;
 
-    public StateFixture()
+    public StateFixture(WriteResultMemory? resultMemory = null)
     {
         _timers = new TimerWheel(Time);
-        Store = new StateStore(new WatchHub(_timers), Time);
+        Store = new StateStore(new WatchHub(_timers), Time, resultMemory: resultMemory);
     }
 
     public FakeTimeProvider Time { get; } = new();

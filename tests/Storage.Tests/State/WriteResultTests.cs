@@ -138,6 +138,49 @@ public sealed class WriteResultTests : IDisposable
         Assert.Equal(level == 3 ? new ApplyError(RpcErrors.ResultNotRetained) : null, greedy);
     }
 
+    [Theory]
+    [InlineData(2, 0)]
+    [InlineData(3, 0)]
+    [InlineData(3, 7)]
+    public void Small_server_retains_fewer_values_but_recognizes_the_same_writes(int level, ulong fingerprint)
+    {
+        using var small = new StateFixture(new WriteResultMemory(RowBytes: 1 << 20, ValueBytes: 3 << 20));
+        SetLevel(level);
+        _fixture.Kv(KvsOp.Set, "k", new string('x', 1_000_000));
+        small.Store.Restore(new MemoryStream(_fixture.Snapshot()));
+        small.Index = _fixture.Index;
+        byte[] read = Encode(new TxnRequest { Ops = [new TxnOp { Kv = new(KvsOp.Get, StateFixture.Entry("k")) }] });
+        WriteId[] ids = [.. Enumerable.Range(1, 10).Select(n => Id((ulong)n, fingerprint))];
+
+        foreach (WriteId id in ids) small.ApplyRaw(Wrap(id, 0, read));
+
+        Assert.All(ids, id => Assert.True(small.Store.WriteResults.Contains(id)));
+        Assert.Equal(
+            ids[(level == 3 ? 7 : 0)..], ids.Where(id => small.Store.WriteResults.TryGet(id, out object? result) && result is TxnResponse));
+    }
+
+    [Fact]
+    public void Results_are_crowded_from_their_share_until_the_next_row_expires()
+    {
+        using var small = new StateFixture(new WriteResultMemory(RowBytes: 2000, ValueBytes: 0));
+        WriteResults results = small.Store.WriteResults;
+        // An expired row stays as the oldest one.
+        Send(1, clock: 0);
+        for (ulong n = 2; n <= 10; n++) Send(n, 5 * Minute);
+        Assert.False(results.AreCrowded);
+
+        Send(11, (5 * Minute) + 1000);
+        small.Time.Advance(TimeSpan.FromSeconds(58));
+        Assert.True(results.AreCrowded);
+
+        small.Time.Advance(TimeSpan.FromSeconds(1));
+        Assert.False(results.AreCrowded);
+        Send(12, 6 * Minute);
+        Assert.False(results.AreCrowded);
+
+        void Send(ulong number, long clock) => small.ApplyRaw(Wrap(Id(number), clock, Kv(KvsOp.Set, "v")));
+    }
+
     [Fact]
     public void Many_results_evict_only_their_owners_rows_from_level_3_on()
     {

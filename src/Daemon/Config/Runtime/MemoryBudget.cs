@@ -106,6 +106,12 @@ internal sealed record MemoryBudget(long LimitBytes)
     /// <summary>What new locks may add in one Raft term to a store that has outgrown its share.</summary>
     public long KvLockBytesPerTerm => Share(512);
 
+    /// <summary>The IDs that agents gave to the writes of the last minute. A large limit has more to spare.</summary>
+    public long WriteIdBytes => Math.Max(Share(8), (LimitBytes - (256 * MiB)) / 2);
+
+    /// <summary>The retained results of those writes. Writes with an idempotency key get as much again.</summary>
+    public long WriteResultBytes => Share(16);
+
     public long RaftLogCacheBytes => Share(32, max: 32 * MiB);
 
     /// <summary>The entries that one request to a lagging follower reads from disk. The follower is assumed to be as large.</summary>

@@ -49,6 +49,9 @@ internal sealed class LeaderRoute(
     /// <summary>Whether every leader of this cluster applies a write with an ID at most once.</summary>
     public bool RetainsWriteResults => server.Store.Current.Level >= WriteId.Level;
 
+    /// <summary>Whether this server adds an ID to a write that has none.</summary>
+    public bool AddsWriteIds => RetainsWriteResults && !server.Store.WriteResults.AreCrowded;
+
     /// <inheritdoc cref="IServerContext.FenceReason"/>
     public string? FenceReason => server.FenceReason;
 

@@ -91,6 +91,7 @@ internal sealed class LeaderWrites(IServerContext server, LeaderGate gate, Write
         bool isRejected = result.Error is { } error && RetryRule.IsLeaderRejection(error);
         if (isRejected && reroute is not null && request is IIdentifiedWrite { WriteId: null }) return await reroute(request);
         int after = server.Store.Current.Level;
+        if (server.Store.WriteResults.AreCrowded) result = result.With(result.Meta.Notices with { DeclinesIds = true });
         return after > before ? result.With(result.Meta.Notices with { RaisedLevel = after }) : result;
     }
 

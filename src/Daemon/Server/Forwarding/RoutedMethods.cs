@@ -55,7 +55,8 @@ internal sealed class RoutedMethods(
             string datacenter = method.GetDatacenter(request);
             bool isOwn = leader.Route.IsOwn(datacenter);
             // With an ID, even the leader's own write is retried if leadership is lost.
-            if (isOwn && method.IsWrite && request is IIdentifiedWrite write && leader.Route.RetainsWriteResults)
+            if (isOwn && method.IsWrite && request is IIdentifiedWrite write
+                && (write.WriteId is null ? leader.Route.AddsWriteIds : leader.Route.RetainsWriteResults))
                 return leader.CallAsync(method, write.WriteId is null ? WriteRetry.AddId<TRequest>(write) : request, handler);
             if (isOwn && RunsHereNow(request) && !FollowsLeadership(request)) return direct(request);
             if (!isOwn && WriteRetry.LeaveDatacenter(ref request) is { } unknown) return Fail(unknown);

@@ -4,7 +4,11 @@ namespace Consul.Fast.Storage.State;
 
 /// <summary>The bounds of a <see cref="WriteResultQueue"/>. They are part of the state level: all servers must agree.</summary>
 /// <param name="Bytes">The total size of the encoded results.</param>
-internal sealed record WriteResultLimits(int Count, long Bytes, TimeSpan Age);
+internal sealed record WriteResultLimits(int Count, long Bytes, TimeSpan Age)
+{
+    /// <summary>Replaces <see cref="Bytes"/> from <see cref="WriteId.OwnerLevel"/> on. It evicts no row, so servers may differ.</summary>
+    public long ValueBytes { get; init; } = Bytes;
+}
 
 /// <summary>
 /// The retained results of one kind of write ID, in the order of their sequence numbers. All indexes are derived from the rows. Below
@@ -53,6 +57,9 @@ internal sealed class WriteResultQueue
     /// <summary>Whether the queue holds the memory of many more rows than it has. Only a <see cref="CopyCommitted"/> is smaller.</summary>
     public bool IsOversized => _rows.SlotCount > Math.Max(RetainedCapacity, 8 * _rows.Count);
 
+    /// <summary>The clock from which <see cref="Trim"/> evicts the next row by its age. The queue must have two rows.</summary>
+    public long NextExpiry => _rows[_rows.GetNext(_rows.First)].Clock + (long)_limits.Age.TotalMilliseconds;
+
     public bool TryFind(WriteId id, out WriteResult row)
     {
         bool isFound = _slotsById.TryGetValue(new UInt128(id.High, id.Low), out int slot);
@@ -87,16 +94,15 @@ internal sealed class WriteResultQueue
     /// <param name="isFair">Whether the state has <see cref="WriteId.OwnerLevel"/>.</param>
     public void Trim(long clock, bool isFair)
     {
-        long expired = clock - (long)_limits.Age.TotalMilliseconds;
         for (int evicted = 0; _rows.Count > 1; evicted++)
         {
             bool mustYield = !isFair && (_rows.Count > _limits.Count || _bytes > _limits.Bytes);
-            if (!mustYield && (evicted >= ExpiriesPerCommand || _rows[_rows.GetNext(_rows.First)].Clock > expired)) break;
+            if (!mustYield && (evicted >= ExpiriesPerCommand || NextExpiry > clock)) break;
             Evict(_rows.First);
         }
 
         while (isFair && _rows.Count > _limits.Count) Evict(_rowShares.OldestOfLargest);
-        while (isFair && _bytes > _limits.Bytes) EvictValue(_byteShares.OldestOfLargest);
+        while (isFair && _bytes > _limits.ValueBytes) EvictValue(_byteShares.OldestOfLargest);
     }
 
     /// <summary>Makes the changes so far visible to <see cref="CaptureCommitted"/>.</summary>

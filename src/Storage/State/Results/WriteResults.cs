@@ -24,22 +24,38 @@ public sealed class WriteResults
     private static readonly byte[]? s_encodedFence = WriteResultValue.Encode(Fence);
 
     private readonly IMetrics _metrics;
+    private readonly TimeProvider _time;
+    private readonly WriteResultMemory _memory;
 
     /// <summary>Guards the queues. The apply loop reads them without it, because no other thread changes their rows.</summary>
     private readonly Lock _gate = new();
-    private WriteResultQueue _keyed = new(KeyedLimits, []);
-    private WriteResultQueue _automatic = new(AutomaticLimits, []);
+    private WriteResultQueue _keyed;
+    private WriteResultQueue _automatic;
     private WriteResultQueue _retried = new(KeyedLimits, []);
     private bool _hasUncommittedChanges;
     private long _clock;
 
-    internal WriteResults(IMetrics metrics) => _metrics = metrics;
+    /// <summary>The timestamp at which <see cref="AreCrowded"/> ends, or zero.</summary>
+    private long _crowdedUntil;
+
+    internal WriteResults(IMetrics metrics, TimeProvider time, WriteResultMemory memory)
+    {
+        (_metrics, _time, _memory) = (metrics, time, memory);
+        _keyed = new WriteResultQueue(memory.Narrow(KeyedLimits), []);
+        _automatic = new WriteResultQueue(memory.Narrow(AutomaticLimits), []);
+    }
 
     /// <summary>
     /// The time of the newest result, in milliseconds. Each leader continues this clock with its own monotonic clock. It therefore never
     /// runs faster than real time, and no difference between the servers' wall clocks can expire a result early.
     /// </summary>
     public long Clock => Volatile.Read(ref _clock);
+
+    /// <summary>
+    /// Whether agents should generate no IDs for now, because their rows exceed this server's memory. All servers must retain the same
+    /// rows, so none can evict them early. This ends when the next row expires, because only a write with an ID evicts it.
+    /// </summary>
+    public bool AreCrowded => Volatile.Read(ref _crowdedUntil) is not 0 and long until && _time.GetTimestamp() < until;
 
     /// <summary>Returns whether a write with the ID has been applied.</summary>
     public bool Contains(WriteId id)
@@ -120,6 +136,8 @@ public sealed class WriteResults
         if (!_hasUncommittedChanges) return;
         lock (_gate) (_keyed, _automatic, _retried) = (CommitAndShrink(_keyed), CommitAndShrink(_automatic), CommitAndShrink(_retried));
         _hasUncommittedChanges = false;
+        long remaining = _automatic.Count > _memory.Rows ? _automatic.NextExpiry - _clock : 0;
+        Volatile.Write(ref _crowdedUntil, remaining > 0 ? _time.GetTimestamp() + (remaining * _time.TimestampFrequency / 1000) : 0);
     }
 
     /// <summary>Discards the changes since the last <see cref="Commit"/>.</summary>
@@ -134,8 +152,8 @@ public sealed class WriteResults
     /// <summary>Replaces all results.</summary>
     internal void Load(SavedWriteResults saved)
     {
-        var keyed = new WriteResultQueue(KeyedLimits, saved.Keyed);
-        var automatic = new WriteResultQueue(AutomaticLimits, saved.Automatic);
+        var keyed = new WriteResultQueue(_memory.Narrow(KeyedLimits), saved.Keyed);
+        var automatic = new WriteResultQueue(_memory.Narrow(AutomaticLimits), saved.Automatic);
         var retried = new WriteResultQueue(KeyedLimits, saved.Retried);
         lock (_gate) (_keyed, _automatic, _retried) = (keyed, automatic, retried);
         Volatile.Write(ref _clock, Math.Max(keyed.Newest.Clock, Math.Max(automatic.Newest.Clock, retried.Newest.Clock)));
