@@ -38,6 +38,8 @@ public sealed class BenchWorkloadTests
         Assert.Contains("DNS or default token needs", await FailAsync(agent, ["-work=dns", .. flags]));
         await PutAsync("agent/token/dns", $$"""{"Token":"{{token}}"}""");
         await MeasureAllAsync(agent, flags);
+        Assert.Matches(
+            @"\nservers   1 x Consul.Fast \S+ \(\d+ cores?\)\nTLS       HTTP on, RPC on\nACLs      on\n", (await RunAsync(agent, flags)).Out);
 
         // The token cannot list the rules.
         await PutAsync("operator/kv-history/bench", "");
@@ -67,6 +69,26 @@ public sealed class BenchWorkloadTests
         Assert.Contains("rpc_max_conns_per_client", await FailAsync(local, "-datacenter=dc2", "-work=clients", "-connections=28"));
         await AssertNoDataAsync(local);
         await AssertNoDataAsync(remote);
+    }
+
+    [Fact]
+    public async Task Run_through_a_client_agent_names_the_servers_and_the_rate_limit_of_that_agent()
+    {
+        using Agent server = await Agent.StartRegisteredAsync();
+        using Agent client = Agent.Launch(new AgentOptions
+        {
+            Server = false,
+            NodeName = "c1",
+            Config = """{"limits":{"rpc_rate":20,"rpc_max_burst":50}}""",
+            Flags = ["-node=c1", "-bind=127.0.0.1", $"-data-dir={Leftovers.NewFolder("c1")}", $"-retry-join={server.LanAddress}"],
+        });
+        await client.WaitForLeader();
+
+        CommandResult run = await RunAsync(client, "-rate=2000");
+
+        Assert.Matches(@" client agent at .*\nservers   1 x Consul.Fast \S+ \([\d.]+ cores?\)\nTLS       HTTP off, RPC off\nACLs      off\n", run.Out);
+        Assert.Matches(@"\ncause     client agent c1 has recently rejected \d+ requests because of limits.rpc_rate", run.Out);
+        Assert.DoesNotContain("unknown", run.Out);
     }
 
     [Fact]

@@ -18,6 +18,10 @@ internal sealed class BenchAgent
             : root.Field("Config").Text("Version") is { Length: > 0 } theirs ? ("Consul", theirs) : ("", "");
         Datacenter = root.Field("Config").Text("Datacenter");
         IsServer = root.Field("Config").Flag("Server");
+        Member = ClusterMember.Read(root.Field("Member"));
+        Cores = int.TryParse(root.Field("Stats").Field("runtime").Text("max_procs"), CultureInfo.InvariantCulture, out int cores)
+            ? cores : 0;
+        HasSettings = config.ValueKind == JsonValueKind.Object;
         Domain = config.Text("DNSDomain");
         DnsAddresses = [.. config.Items("DNSAddrs")
             .Select(static url => url.Text().Split("://") is ["udp", var text] && IPEndPoint.TryParse(text, out var found) ? found : null)
@@ -48,6 +52,14 @@ internal sealed class BenchAgent
     public string Datacenter { get; }
 
     public bool IsServer { get; }
+
+    public ClusterMember Member { get; }
+
+    /// <summary>The cores that the agent may use; 0 if it does not report them.</summary>
+    public int Cores { get; }
+
+    /// <summary>Whether the agent reports its configuration. If not, its TLS settings read as false.</summary>
+    public bool HasSettings { get; }
 
     public string Domain { get; }
 

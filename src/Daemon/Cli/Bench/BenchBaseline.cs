@@ -69,11 +69,14 @@ internal static class BenchBaseline
         throw new CallFailedException($"the baseline {path} is not a report of \"bench -format=json\": {TerminalText.Escape(error)}");
     }
 
-    /// <summary>Lists only the settings that differ.</summary>
+    /// <summary>Lists only those flags that differ.</summary>
     private static IEnumerable<string[]> CompareSetups(BenchSetup? current, BenchSetup? baseline)
     {
-        yield return CreateRow("product", BenchText.FormatProduct);
-        yield return CreateRow("address", BenchText.FormatAddress);
+        yield return CreateRow("target", SetupText.FormatAgent);
+        yield return CreateRow("address", SetupText.FormatAddress);
+        yield return CreateRow("servers", SetupText.FormatServers);
+        yield return CreateRow("TLS", SetupText.FormatTls);
+        yield return CreateRow("ACLs", SetupText.FormatAcls);
         yield return CreateRow("date", static setup => setup.Date);
         if (current?.Settings is null || baseline?.Settings is null) yield break;
         foreach (string name in current.Settings.Concat(baseline.Settings).Select(static setting => setting.Key).Distinct())
@@ -83,7 +86,7 @@ internal static class BenchBaseline
         }
 
         string[] CreateRow(string name, Func<BenchSetup, string> format) =>
-            [name, current is null ? Missing : format(current), baseline is null ? "not recorded" : format(baseline)];
+            [name, current is null ? Missing : format(current), baseline is null ? SetupText.NotRecorded : format(baseline)];
     }
 
     private static IEnumerable<string[]> CompareRuns(BenchReport current, BenchReport baseline)

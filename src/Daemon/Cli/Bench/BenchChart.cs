@@ -9,8 +9,9 @@ namespace Consul.Fast.Daemon.Cli.Bench;
 /// </summary>
 internal sealed class BenchChart
 {
-    private const double Width = 720, Height = 710, UpperTop = 90, LowerTop = 420;
+    private const double Width = 720, UpperTop = 90, LowerTop = 420, FooterTop = 720, LineHeight = 16;
     private const string Accent = "#b3005e", BaselineColor = "#1f77b4", ElectionColor = "#c25e00", FailureColor = "red";
+    private const string BaselineLabel = "baseline ";
 
     /// <summary>The width of the percentile axis in powers of ten: up to the slowest 1 in 100,000 requests.</summary>
     private const double DecadesMax = 5;
@@ -20,6 +21,9 @@ internal sealed class BenchChart
     private readonly BenchReport? _baseline;
 
     private BenchChart(BenchReport report, BenchReport? baseline) => (_report, _baseline) = (report, baseline);
+
+    /// <summary>The footer has two lines for each report.</summary>
+    private double Height => FooterTop + (2 * LineHeight * Series.Length);
 
     /// <summary>The reports in drawing order.</summary>
     private (BenchReport Report, string Color)[] Series =>
@@ -32,11 +36,13 @@ internal sealed class BenchChart
         if (report.Ramp is null) chart.DrawPercentiles(outcome.Best.Tally.Latencies);
         else chart.DrawRamp(outcome.Unit);
         if (report.Timeline is { } timeline) chart.DrawTimeline(timeline);
+        chart.DrawFooter(FooterTop, Accent, report, "");
+        if (baseline is not null) chart.DrawFooter(FooterTop + (2 * LineHeight), BaselineColor, baseline, BaselineLabel);
         return chart._svg.Append("</svg>\n").ToString();
     }
 
     private static string Describe(BenchReport report) => report.Setup is { } setup
-        ? $"{BenchText.FormatProduct(setup)} at {setup.Address}, {setup.Date}" : $"{report.Work}; product and date not recorded";
+        ? $"servers: {SetupText.FormatServers(setup)}" : $"servers: {SetupText.NotRecorded} ({report.Work})";
 
     /// <summary>Abbreviates a load, so that the labels of many steps fit.</summary>
     private static string FormatLoad(long load) => load switch
@@ -61,14 +67,25 @@ internal sealed class BenchChart
             .Append($"<rect width=\"{Width}\" height=\"{Height}\" fill=\"white\"/>\n");
         ChartPanel.DrawText(_svg, ChartPanel.Left, 26, $"{outcome.Title}: {result}", "start", size: 15);
         DrawLegend(48, Accent, Describe(_report));
-        if (_baseline is not null) DrawLegend(66, BaselineColor, $"baseline: {Describe(_baseline)}");
+        if (_baseline is not null) DrawLegend(66, BaselineColor, BaselineLabel + Describe(_baseline));
 
         void DrawLegend(double y, string color, string text)
         {
             ChartPanel.DrawLine(_svg, $"M{ChartPanel.Left} {y - 4}h16", color);
-            ChartPanel.DrawText(_svg, ChartPanel.Left + 22, y, text, "start", color, size: 11);
+            DrawCaption(y, color, text);
         }
     }
+
+    private void DrawFooter(double y, string color, BenchReport report, string label)
+    {
+        if (report.Setup is not { } setup) return;
+        DrawCaption(y, color, $"{label}through {SetupText.FormatTarget(setup)}");
+        DrawCaption(y + LineHeight, color, $"TLS: {SetupText.FormatTls(setup)}; ACLs: {SetupText.FormatAcls(setup)}; {setup.Date}");
+    }
+
+    /// <summary>Shrinks a long text, such as that of mixed servers, to the width of the chart.</summary>
+    private void DrawCaption(double y, string color, string text) =>
+        ChartPanel.DrawText(_svg, ChartPanel.Left + 22, y, text, "start", color, size: Math.Clamp(1100 / text.Length, 5, 11));
 
     /// <summary>A saved report has only a few percentiles, which are drawn as points.</summary>
     private void DrawPercentiles(LatencyHistogram latencies)

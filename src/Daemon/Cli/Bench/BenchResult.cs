@@ -25,7 +25,7 @@ internal sealed record BenchResult(int Connections, long Rate, BenchTally Tally,
     /// <summary>If the generator had too few connections for the rate, a clause that says so and names the remedy.</summary>
     public string? ConnectionLimit { get; init; }
 
-    /// <summary>What the servers reported at the end; null for a step of a ramp that held.</summary>
+    /// <summary>What the agent and the servers reported at the end; null for a step of a ramp that held.</summary>
     public BenchCause? Cause { get; init; }
 
     /// <summary>The time on the <see cref="LatencyTimeline"/> at which the step began to connect.</summary>

@@ -40,6 +40,7 @@ internal sealed class BenchSeries
 
     public async Task<BenchOutcome> ExecuteAsync()
     {
+        await _target.ReadClusterAsync();
         DateTimeOffset start = DateTimeOffset.UtcNow;
         await RunStepAsync();
         string? summary = _flags.IsRamp ? Summarize(await RampAsync()) : null;
@@ -131,7 +132,7 @@ internal sealed class BenchSeries
         BenchResult step = await (_flags.NeedsAgent ? _elections.ObserveAsync(MeasureAsync) : MeasureAsync());
         bool isInterrupted = _target.Interrupted.IsCancellationRequested;
         string? problem = _flags.IsRamp && isInterrupted ? Interrupted : FindProblem(step, _flags.MaxP99, allowsElections: !_flags.IsRamp);
-        BenchCause? cause = problem is null && _flags.IsRamp ? null : await _target.FindCauseAsync(_tally.Failures.Count > 0);
+        BenchCause? cause = problem is null && _flags.IsRamp ? null : await _target.FindCauseAsync(step);
         _steps.Add(step with { Problem = problem, Start = start, Cause = cause, IsInterrupted = isInterrupted });
 
         Task<BenchResult> MeasureAsync() => _workload.MeasureAsync(_load, _tally);

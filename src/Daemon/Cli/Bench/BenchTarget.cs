@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Json;
-using Consul.Fast.Daemon.Telemetry.Load.Core;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Storage.Records;
 
@@ -16,9 +15,10 @@ internal sealed class BenchTarget(ConsulClient client, BenchFlags flags, bool is
 {
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
-    private static readonly TimeSpan s_descriptionTimeout = TimeSpan.FromSeconds(2), s_surveyTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_descriptionTimeout = TimeSpan.FromSeconds(2), s_inspectionTimeout = TimeSpan.FromSeconds(10);
 
     private Task<BenchAgent?>? _agent;
+    private BenchCluster? _cluster;
 
     public ConsulClient Client => client;
 
@@ -40,7 +40,13 @@ internal sealed class BenchTarget(ConsulClient client, BenchFlags flags, bool is
     /// <summary>Calls <see cref="BenchAgent.ReadAsync"/> once.</summary>
     public Task<BenchAgent?> ReadAgentAsync(bool isRequired) => _agent ??= BenchAgent.ReadAsync(this, isRequired);
 
-    /// <summary>Describes the agent and the settings for the report of a finished benchmark.</summary>
+    /// <summary>
+    /// Reads the cluster's description before the load, which may leave the cluster unable to respond. A target that was not queried yet
+    /// may be no agent, so <see cref="DescribeAsync"/> queries it only after the load.
+    /// </summary>
+    public Task ReadClusterAsync() => _agent is null ? Task.CompletedTask : DescribeClusterAsync();
+
+    /// <summary>Describes the agent, the cluster and the settings for the report of a finished benchmark.</summary>
     public async Task<BenchSetup> DescribeAsync(DateTimeOffset start)
     {
         BenchAgent? agent = await FindAgentAsync();
@@ -49,29 +55,34 @@ internal sealed class BenchTarget(ConsulClient client, BenchFlags flags, bool is
             agent?.Product ?? "", agent?.Version ?? "", Address.SocketPath is { } path ? $"unix://{path}" : Address.Show(Address.Prefix),
             client.Settings.Datacenter is { Length: > 0 } name ? name : agent?.Datacenter ?? "",
             start.UtcDateTime.ToString("s", CultureInfo.InvariantCulture) + "Z", ConsulVersion.Product,
-            SortedMap<string>.Create(isStale ? settings.Append(new("stale", "true")) : settings));
+            SortedMap<string>.Create(isStale ? settings.Append(new("stale", "true")) : settings))
+        {
+            Role = agent is not { Product.Length: > 0 } ? "" : agent.IsServer ? "server" : "client",
+            Cluster = await DescribeClusterAsync(),
+        };
     }
 
-    /// <summary>Queries the servers for what limits them. Returns null if the run was interrupted, or if the target is no agent.</summary>
-    /// <param name="hasFailures">Without failures, a limit has rejected only the requests of others.</param>
-    public async Task<BenchCause?> FindCauseAsync(bool hasFailures)
+    /// <summary>Finds what limited a step. Returns null if the run was interrupted, or if the target is no agent.</summary>
+    public async Task<BenchCause?> FindCauseAsync(BenchResult step)
     {
         if (Interrupted.IsCancellationRequested) return null;
         if (!flags.NeedsAgent && await FindAgentAsync() is not { Product.Length: > 0 }) return null;
+        BenchCause cause = await CauseFinder.FindAsync(this, step);
+        return Interrupted.IsCancellationRequested ? null : cause;
+    }
+
+    /// <summary>Sends a request that only adds to the report. An interrupt or a slow agent yields a failed reply.</summary>
+    public async Task<Reply> InspectAsync(string path, QueryText? query = null)
+    {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(Interrupted);
-        timeout.CancelAfter(s_surveyTimeout);
+        timeout.CancelAfter(s_inspectionTimeout);
         try
         {
-            (IReadOnlyList<Bottleneck> found, string? error) =
-                await LoadSurvey.FindBottlenecksAsync(client, LoadPeriod.Recent, timeout.Token);
-            IEnumerable<Bottleneck> relevant = found.Where(each => hasFailures || each.Kind != BottleneckKind.Limit);
-            return new BenchCause(
-                [.. relevant.Select(static each => new BenchBottleneck($"{each.Kind}", each.Cause, each.Remedy))], error ?? "");
+            return await client.GetAsync(path, query, timeout.Token);
         }
         catch (OperationCanceledException)
         {
-            return Interrupted.IsCancellationRequested ? null
-                : new BenchCause([], $"the servers did not report their load within {s_surveyTimeout.TotalSeconds} s");
+            return Reply.Unreachable($"no response to GET {path} within {s_inspectionTimeout.TotalSeconds} s");
         }
     }
 
@@ -102,6 +113,9 @@ internal sealed class BenchTarget(ConsulClient client, BenchFlags flags, bool is
         $"\"Datacenter\":\"{JsonEncodedText.Encode(client.Settings.Datacenter)}\",\"Node\":\"{JsonEncodedText.Encode(node)}\"";
 
     public void Warn(string warning) => client.Warned?.Invoke(warning);
+
+    private async Task<BenchCluster> DescribeClusterAsync() => _cluster ??= _agent is { IsCompletedSuccessfully: true }
+        ? await ClusterReader.ReadAsync(this, await _agent) : new BenchCluster([], client.UsesTls, RpcTls: null, Acls: null);
 
     /// <summary>Returns null instead of failing or waiting for long, because a server that was not queried yet may be no agent.</summary>
     private async Task<BenchAgent?> FindAgentAsync()

@@ -14,11 +14,6 @@ internal static class BenchText
         ? $"{FormatTitle(outcome.Title, outcome.Best)}\n\n{FormatSetup(outcome.Setup)}{string.Join('\n', FormatRun(outcome.Best))}"
         : $"{outcome.Title}\n\n{FormatSetup(outcome.Setup)}{FormatSteps(outcome)}\n\n{outcome.Summary}";
 
-    public static string FormatProduct(BenchSetup setup) =>
-        setup.Product.Length == 0 ? "unknown product" : $"{setup.Product} {setup.Version}";
-
-    public static string FormatAddress(BenchSetup setup) => setup.Address + (setup.Datacenter.Length > 0 ? $" ({setup.Datacenter})" : "");
-
     public static string FormatRounded(long nanoseconds) =>
         nanoseconds < 10_000_000 ? $"{nanoseconds / 1e6:0.0} ms" : $"{nanoseconds / 1e6:N0} ms";
 
@@ -32,7 +27,9 @@ internal static class BenchText
     {
         if (setup is null) return "";
         IEnumerable<string> flags = setup.Settings?.Select(static setting => $"-{setting.Key}={setting.Value}") ?? [];
-        return $"target    {TerminalText.Escape($"{FormatProduct(setup)} at {FormatAddress(setup)}")}\n"
+        return $"target    {TerminalText.Escape(SetupText.FormatTarget(setup))}\n"
+            + $"servers   {TerminalText.Escape(SetupText.FormatServers(setup))}\n"
+            + $"TLS       {SetupText.FormatTls(setup)}\nACLs      {SetupText.FormatAcls(setup)}\n"
             + $"date      {setup.Date}\nsettings  {string.Join(' ', flags)}\n\n";
     }
 
@@ -55,7 +52,7 @@ internal static class BenchText
         if (run.Elections is { } elections) yield return $"elections {elections}";
         foreach (BenchBottleneck found in run.Cause?.Bottlenecks ?? [])
             yield return $"cause     {TerminalText.Escape($"{found.Cause}. {found.Remedy}.")}";
-        if (run is { Problem: not null, Cause.Error: { Length: > 0 } error })
+        if (run is { Problem: not null, Cause: { Bottlenecks: [], Error: { Length: > 0 } error } })
             yield return $"cause     unknown: {TerminalText.Escape(error)}";
         if (run.IsInterrupted) yield return "warning   the run was interrupted";
         if (tally.Successes == 0) yield break;

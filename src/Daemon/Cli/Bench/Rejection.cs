@@ -5,6 +5,9 @@ namespace Consul.Fast.Daemon.Cli.Bench;
 /// <summary>The reason of a failure with an HTTP status, such as <c>status 429: rate limit exceeded</c>.</summary>
 internal static class Rejection
 {
+    /// <summary>The reason for a request that an RPC rate limit rejected, which has no message.</summary>
+    public const string Limited = Start + "429";
+
     private const string Start = "status ", Separator = ": ";
     private const int MessageMax = 300;
 

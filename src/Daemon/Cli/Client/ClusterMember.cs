@@ -18,6 +18,12 @@ internal sealed record ClusterMember(
 
     public bool IsReadReplica { get; private init; }
 
+    /// <summary>Null if the agent does not announce whether ACLs are enabled.</summary>
+    public bool? HasAcls { get; private init; }
+
+    /// <summary>A server's RPC address with its port.</summary>
+    public string RpcEndpoint { get; private init; } = "";
+
     /// <summary>The highest state level that a server supports and allows.</summary>
     public int MaxStateLevel { get; private init; }
 
@@ -34,7 +40,7 @@ internal sealed record ClusterMember(
     public string Product => IsConsulFast ? "Consul.Fast" : "Consul";
 
     /// <summary>The gossip address with its port.</summary>
-    public string Endpoint => Address.Contains(':', StringComparison.Ordinal) ? $"[{Address}]:{Port}" : $"{Address}:{Port}";
+    public string Endpoint => FormatEndpoint(Address, $"{Port}");
 
     /// <summary>Reads the response, for use with <see cref="Reply.TryRead"/>.</summary>
     public static ClusterMember[] ReadAll(JsonElement members) => [.. members.Items().Select(Read)];
@@ -53,11 +59,17 @@ internal sealed record ClusterMember(
             Build = build,
             Datacenter = tags.Text("dc"),
             IsReadReplica = tags.Text("read_replica").Length > 0,
+            // Consul announces 2 while it uses legacy ACLs.
+            HasAcls = tags.Text("acls") switch { "0" => false, "1" or "2" => true, _ => null },
+            RpcEndpoint = FormatEndpoint(member.Text("Addr"), tags.Text("port")),
             MaxStateLevel = Math.Min(ReadNumber(tags, ServerTags.LevelTag) ?? 0, ReadNumber(tags, ServerTags.LevelCapTag) ?? int.MaxValue),
             Certificate = CertificateTag.TryParse(tags.Text(CertificateTag.Key), out CertificateTag certificate) ? certificate : null,
             Issuer = IssuerTag.TryParse(tags.Text(IssuerTag.Key), out IssuerTag issuer) ? issuer : null,
         };
     }
+
+    private static string FormatEndpoint(string address, string port) =>
+        address.Contains(':', StringComparison.Ordinal) ? $"[{address}]:{port}" : $"{address}:{port}";
 
     private static int? ReadNumber(JsonElement tags, string name) =>
         int.TryParse(tags.Text(name), CultureInfo.InvariantCulture, out int number) ? number : null;

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using Consul.Fast.Daemon.Telemetry.Load.Core;
 
@@ -6,13 +7,13 @@ namespace Consul.Fast.Daemon.Cli.Client;
 /// <summary>Reads the servers' figures from <c>/v1/operator/servers</c>, which requires <c>operator:read</c>.</summary>
 internal static class LoadSurvey
 {
-    /// <summary>Queries the servers, and returns what limits their cluster.</summary>
+    public const string Path = "/v1/operator/servers";
+
+    /// <summary>Returns what limits the cluster, according to the response of <see cref="Path"/>.</summary>
     /// <returns>No bottlenecks and an error if the survey failed, or if no server reports figures.</returns>
-    public static async Task<(IReadOnlyList<Bottleneck> Bottlenecks, string? Error)> FindBottlenecksAsync(
-        ConsulClient client, LoadPeriod period, CancellationToken cancellation)
+    public static (IReadOnlyList<Bottleneck> Bottlenecks, string? Error) FindBottlenecks(Reply reply, LoadPeriod period)
     {
         const string Unsupported = "the servers do not report their load";
-        Reply reply = await client.GetAsync("/v1/operator/servers", null, cancellation);
         if (!reply.TryRead(ReadAll, out ServerFigures[]? servers, out string error)) return ([], reply.Status == 404 ? Unsupported : error);
         return (BottleneckRules.Find(servers), servers.Any(static each => each.Load is not null) ? null : Unsupported);
 
@@ -27,6 +28,13 @@ internal static class LoadSurvey
             server.Text("ID"), server.Text("Node") is { Length: > 0 } node ? node : server.Text("ID"), server.Flag("Voter"),
             load.ValueKind == JsonValueKind.Object ? ReadLoad(load) : null);
     }
+
+    /// <summary>Reads what a client agent's limits have rejected in the last minute, from <c>/v1/agent/self</c>.</summary>
+    public static LimitRejections[] ReadClientRejections(JsonElement self) =>
+    [
+        .. self.Field("Stats").Members("recent_rejections").Select(static each =>
+            new LimitRejections(each.Name, long.TryParse(each.Value.Text(), CultureInfo.InvariantCulture, out long count) ? count : 0)),
+    ];
 
     private static ServerLoad ReadLoad(JsonElement load) => new()
     {

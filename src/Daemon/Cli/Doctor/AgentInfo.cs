@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.Json;
 using Consul.Fast.Daemon.Cache.Groups;
 using Consul.Fast.Daemon.Cli.Client;
@@ -62,11 +61,7 @@ internal sealed class AgentInfo(JsonElement root)
         [.. root.Field("Stats").Members("catalog_refuses").Select(static each => (each.Name, each.Value.Text()))];
 
     /// <summary>What a client agent's own limits have rejected in the last minute. Servers report that with their load.</summary>
-    public LimitRejections[] LimitRejections { get; } =
-    [
-        .. root.Field("Stats").Members("recent_rejections").Select(static each =>
-            new LimitRejections(each.Name, long.TryParse(each.Value.Text(), CultureInfo.InvariantCulture, out long count) ? count : 0)),
-    ];
+    public LimitRejections[] LimitRejections { get; } = LoadSurvey.ReadClientRejections(root);
 
     public bool HasGossipKey { get; } = GetStat(root, "serf_lan", "encrypted") == "true";
 

@@ -71,11 +71,33 @@ internal sealed record BenchReport(
 /// <param name="Settings">The effective values of the flags that affect the results.</param>
 [ConsulStruct(Lenient = true)]
 internal sealed record BenchSetup(
-    string Product, string Version, string Address, string Datacenter, string Date, string BenchVersion, SortedMap<string>? Settings);
+    string Product, string Version, string Address, string Datacenter, string Date, string BenchVersion, SortedMap<string>? Settings)
+{
+    /// <summary>Whether the agent is a <c>server</c> or a <c>client</c>; empty if the agent did not report it.</summary>
+    public string Role { get; init; } = "";
 
-/// <summary>What limited the servers at the end of a run or step.</summary>
+    /// <summary>Absent in the reports of release 0.5.0.</summary>
+    [Field(OmitEmpty = true)]
+    public BenchCluster? Cluster { get; init; }
+}
+
+/// <summary>The datacenter that a benchmark measured. A null value is unknown.</summary>
+/// <param name="Servers">The Raft peers; empty if they are unknown.</param>
+/// <param name="HttpTls">Whether the command's connections to the agent use TLS.</param>
+/// <param name="RpcTls">Whether the agent's connections to the servers use TLS.</param>
+[ConsulStruct(Lenient = true)]
+internal sealed record BenchCluster(
+    IReadOnlyList<BenchServer> Servers, [property: Field("HTTPTLS")] bool HttpTls, [property: Field("RPCTLS")] bool? RpcTls,
+    [property: Field("ACLs")] bool? Acls);
+
+/// <param name="Product">Empty, like the version, if it is unknown.</param>
+/// <param name="Cores">The cores that the server may use; omitted if they are unknown.</param>
+[ConsulStruct(Lenient = true)]
+internal sealed record BenchServer(string Address, string Product, string Version, [property: Field(OmitEmpty = true)] double Cores);
+
+/// <summary>What limited the agent or the servers at the end of a run or step.</summary>
 /// <param name="Bottlenecks">The likeliest root cause comes first.</param>
-/// <param name="Error">Why the servers' figures are unknown.</param>
+/// <param name="Error">Why the servers' figures or the agent's limits are unknown.</param>
 [ConsulStruct(Lenient = true)]
 internal sealed record BenchCause(IReadOnlyList<BenchBottleneck> Bottlenecks, [property: Field(OmitEmpty = true)] string Error);
 

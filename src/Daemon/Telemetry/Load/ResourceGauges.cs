@@ -51,6 +51,8 @@ internal sealed class ResourceGauges : IDisposable
     {
         (_metrics, _time, _read) = (metrics, time, read);
         (_previous, _previousAt) = (read(), time.GetTimestamp());
+        // Unlike the other figures, the limit needs no interval. A benchmark of a new cluster reports it.
+        ReportCpuLimit(_previous);
         _timer = time.CreateTimer(static state => ((ResourceGauges)state!).Emit(), this, s_interval, s_interval);
     }
 
@@ -79,7 +81,7 @@ internal sealed class ResourceGauges : IDisposable
         TimeSpan waited = after.Waited - before.Waited;
         _metrics.SetGauge(LoadMetrics.CpuUsed, (usage.Cpu - _previous.Cpu) / elapsed);
         _metrics.SetGauge(LoadMetrics.CpuBusiestThread, Math.Min((after.BusiestThread - before.BusiestThread) / elapsed, 1));
-        _metrics.SetGauge(LoadMetrics.CpuLimit, after.QuotaCores > 0 ? Math.Min(after.QuotaCores, usage.Cores) : usage.Cores);
+        ReportCpuLimit(usage);
         _metrics.SetGauge(LoadMetrics.CpuWaiting, waited / elapsed);
         _metrics.SetGauge(LoadMetrics.CpuDelay, waited.TotalMilliseconds / Math.Max(1, after.Waits - before.Waits));
         // The total jumps when the quota changes.
@@ -88,4 +90,7 @@ internal sealed class ResourceGauges : IDisposable
         _metrics.SetGauge(LoadMetrics.HeapLive, usage.HeapBytes);
         _metrics.SetGauge(LoadMetrics.HeapLimit, usage.HeapLimitBytes);
     }
+
+    private void ReportCpuLimit(ResourceUsage usage) => _metrics.SetGauge(
+        LoadMetrics.CpuLimit, usage.Contention.QuotaCores > 0 ? Math.Min(usage.Contention.QuotaCores, usage.Cores) : usage.Cores);
 }

@@ -25,8 +25,8 @@ public sealed class BenchReportTests : IDisposable
     }
 
     [Theory]
-    [InlineData("""{"Config":{"Version":"1.10.12"},"Stats":{"build":{"version_consul_fast":"0.3.0"}}}""", 200, "Consul.Fast 0.3.0")]
-    [InlineData("""{"Config":{"Version":"1.10.11"}}""", 200, "Consul 1.10.11")]
+    [InlineData("""{"Config":{"Server":true},"Stats":{"build":{"version_consul_fast":"0.3.0"}}}""", 200, "Consul.Fast 0.3.0 server")]
+    [InlineData("""{"Config":{"Version":"1.10.11"}}""", 200, "Consul 1.10.11 client agent")]
     [InlineData("Permission denied", 403, "unknown product")]
     public async Task Report_names_its_target_date_and_settings(string self, int status, string product)
     {
@@ -34,7 +34,7 @@ public sealed class BenchReportTests : IDisposable
 
         CliRun run = await _agent.Run([.. s_short, "-stale"]);
 
-        Assert.Contains($"\ntarget    {product} at http://{_agent.Address}\ndate      ", run.Out, StringComparison.Ordinal);
+        Assert.Contains($"\ntarget    {product} at http://{_agent.Address}\nservers   unknown\n", run.Out, StringComparison.Ordinal);
         Assert.Matches(
             @"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ\n"
             + "settings  -connections=1 -duration=100ms -grace=2m0s -rate=20 -stale=true -value-size=512 -work=get\n", run.Out);
@@ -89,12 +89,13 @@ public sealed class BenchReportTests : IDisposable
         CliRun run = await _agent.Run([.. s_short, "-rate=30", $"-baseline={Baseline}", $"-chart={Chart}"]);
 
         Assert.Equal((0, ""), (run.Exit, run.Error));
-        Assert.Matches(@"\nproduct +Consul.Fast 0.4.0 +Consul 1.10.11\n(.*\n){2}-rate +30 +20\nconnections +1 +1 +0%\n", run.Out);
-        Assert.Contains("baseline: Consul 1.10.11 at http://", XDocument.Load(Chart).Root!.Value, StringComparison.Ordinal);
+        Assert.Matches(
+            @"\ntarget +Consul.Fast 0.4.0 client agent +Consul 1.10.11 client agent\n(.*\n){5}-rate +30 +20\nconnections +1 +1 +0%\n", run.Out);
+        Assert.Contains("baseline through Consul 1.10.11 client agent at http://", XDocument.Load(Chart).Root!.Value, StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData("run", "-work=get", @"\nproduct +unknown product +not recorded\n(.*\n)+p99 +\S+ ms +10.49 ms +\S+%\n")]
+    [InlineData("run", "-work=get", @"\ntarget +unknown product +not recorded\n(.*\n)+p99 +\S+ ms +10.49 ms +\S+%\n")]
     [InlineData("run", "-work=get -ramp -ramp-max=20 -max-p99=2m",
         @"\np99 at 20 +\S+ ms +-\np99 at 200 +- +10.49 ms\nheld +20 or more +-\n")]
     [InlineData("ramp", "-ramp -ramp-max=20 -max-p99=2m",
@@ -107,7 +108,7 @@ public sealed class BenchReportTests : IDisposable
         CliRun run = await _agent.Run([.. s_short, .. flags.Split(' '), $"-baseline={path}", $"-chart={Chart}"]);
 
         Assert.Matches(pattern, run.Out);
-        Assert.Contains("product and date not recorded", XDocument.Load(Chart).Root!.Value, StringComparison.Ordinal);
+        Assert.Contains("baseline servers: not recorded", XDocument.Load(Chart).Root!.Value, StringComparison.Ordinal);
     }
 
     [Theory]
