@@ -142,9 +142,10 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
         }
 
         SetCommonHeaders(exchange, route);
-        if (!exchange.TryParseQuery())
+        if (exchange.ParseQuery() is { } invalid)
         {
-            exchange.Empty(StatusCodes.Status500InternalServerError);
+            // Consul responds with this status too, but only logs the cause.
+            exchange.Text(StatusCodes.Status500InternalServerError, invalid);
             return default;
         }
 

@@ -150,13 +150,16 @@ public sealed class RoutingTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("x=%zz")]
-    [InlineData("a;b")]
-    [InlineData("raw&x=1;y")]
-    public async Task Broken_query_is_an_empty_server_error(string query)
+    [InlineData("GET", "token=s3cret%zz", "Invalid URL escape")]
+    [InlineData("GET", "a;b", "Invalid semicolon")]
+    [InlineData("GET", "raw&token=s3cret;y", "Invalid semicolon")]
+    [InlineData("PUT", "cas=0;x=1", "Invalid semicolon")]
+    public async Task Broken_query_is_explained_without_quoting_it(string method, string query, string cause)
     {
-        RawResponse response = await _server.GetRawAsync("/v1/kv/a?" + query);
-        Assert.Equal((500, ""), (response.Status, response.Body));
+        RawResponse response = await _server.SendRawAsync(method, "/v1/kv/a?" + query);
+        Assert.Equal(500, response.Status);
+        Assert.StartsWith(cause, response.Body, StringComparison.Ordinal);
+        Assert.DoesNotContain("s3cret", response.Body, StringComparison.Ordinal);
     }
 
     [Fact]

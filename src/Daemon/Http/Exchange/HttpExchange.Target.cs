@@ -53,7 +53,7 @@ internal sealed partial class HttpExchange
     private bool IsWrite => !HttpMethods.IsGet(Method) && !HttpMethods.IsHead(Method);
 
     /// <summary>Parses the query string. Returns false if it has an invalid escape.</summary>
-    internal bool TryParseQuery() => _query.Parse(_target, _pathEnd + 1);
+    internal string? ParseQuery() => _query.Parse(_target, _pathEnd + 1);
 
     internal bool PathStartsWith(string prefix) => _decoded is null
         ? PathChars.StartsWith(prefix, StringComparison.Ordinal)

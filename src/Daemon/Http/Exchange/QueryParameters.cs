@@ -13,6 +13,9 @@ internal sealed class QueryParameters
     /// <summary>The maximum number of parameters, because parameters such as <c>tag</c> are compared with every row.</summary>
     public const int MaxCount = 4096;
 
+    private const string SemicolonError = "Invalid semicolon in the query: separate parameters with &, and write a semicolon as %3B";
+    private const string EscapeError = "Invalid URL escape in the query: follow % with two hex digits, and write a percent sign as %25";
+
     private string _text = "";
     private Pair[] _pairs = [];
     private int _count;
@@ -25,24 +28,25 @@ internal sealed class QueryParameters
 
     /// <summary>Parses the part of a request target from <paramref name="start"/> on.</summary>
     /// <returns>
-    /// False if an escape is invalid or a pair contains a semicolon, which only some parsers treat as a separator. The valid pairs remain
-    /// available.
+    /// The first error, or null. It does not quote the query, which may contain a token. A semicolon is an error, because only some parsers
+    /// treat it as a separator. The valid pairs remain available.
     /// </returns>
-    public bool Parse(string target, int start)
+    public string? Parse(string target, int start)
     {
         Clear();
-        if (start >= target.Length) return true;
+        if (start >= target.Length) return null;
         _text = target;
-        bool valid = true;
+        string? error = null;
         while (start <= target.Length)
         {
             int end = target.IndexOf('&', start);
             if (end < 0) end = target.Length;
-            if (end > start) valid &= !target.AsSpan(start, end - start).Contains(';') && AddPair(start, end);
+            if (target.AsSpan(start, end - start).Contains(';')) error ??= SemicolonError;
+            else if (end > start && !AddPair(start, end)) error ??= EscapeError;
             start = end + 1;
         }
 
-        return valid;
+        return error;
     }
 
     public void Clear()
