@@ -18,6 +18,9 @@ internal sealed class FilterExpression
 
     private FilterExpression(FilterNode root) => _root = root;
 
+    /// <summary>Whether an RPC failed because <see cref="TryCompile"/>, or its counterpart in Consul, rejected the filter.</summary>
+    public static bool IsCompileError(string error) => error.Contains(ErrorPrefix, StringComparison.Ordinal);
+
     /// <summary>Parses and binds in one step. Everything except the agent's local lists uses this method.</summary>
     /// <param name="test">Null for the empty expression, which matches everything.</param>
     /// <param name="error">The complete error message.</param>

@@ -158,7 +158,16 @@ public sealed class GroupLookupTests
 
         (await federation.GetAsync("/v1/agent/self?dc=eu", Root)).Expect(200);
         (await federation.GetAsync("/v1/catalog/datacenters?dc=eu")).Expect(200);
-        Assert.Contains("Failed to create", (await federation.GetAsync($"{Web}&filter=%3D%3D")).Expect(500).Text, StringComparison.Ordinal);
+        foreach (string path in (string[])["health/service/web", "health/state/any", "catalog/service/web", "catalog/services"])
+        {
+            foreach (string filter in (string[])["%3D%3D", "Nothing%3D%3D1"])
+            {
+                AgentResponse invalid = (await federation.GetAsync($"/v1/{path}?dc=eu&filter={filter}")).Expect(500);
+                Assert.Matches("^(rpc error making call: )*Failed to create boolean expression evaluator: ", invalid.Text);
+                Assert.False(invalid.Headers.ContainsKey("X-Consul-Missing-Datacenters"));
+            }
+        }
+
         Assert.Equal(0, await CountAsync(federation.Client, "consul_datacenter_group_missing"));
     });
 

@@ -44,7 +44,7 @@ internal sealed class GroupReader(DatacenterGroups groups, AgentCache cache)
                 continue;
             }
 
-            // An invalid filter fails in all members, which says nothing about them.
+            // An invalid or slow filter fails in all members, which says nothing about them.
             bool reportsMembers = reading.Result.HasMember || request.Filter.Length == 0;
             TimeSpan wait = GetFirstResultWait(request, reading, start);
             if (wait <= TimeSpan.Zero)
@@ -57,7 +57,8 @@ internal sealed class GroupReader(DatacenterGroups groups, AgentCache cache)
             {
                 if (query.IsCatalogWide) group.Group.Wakeups.Note(request, reading.Result.Meta);
                 Count(group.Group, reportsMembers ? reading.Result.Members : []);
-                return RpcResult<GroupResult<TRow>>.Ok(reading.Result, GetMeta(reading, isHit: isFirst));
+                return reading.Result.FindFilterError() is { } invalid ? RpcResult<GroupResult<TRow>>.Fail(invalid)
+                    : RpcResult<GroupResult<TRow>>.Ok(reading.Result, GetMeta(reading, isHit: isFirst));
             }
 
             await reading.Entry.WatchAsync(reading.Result, caller, held).WaitAtMostAsync(wait, cache.Time, request.Cancellation);

@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Filter;
 using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cache.Groups;
@@ -44,6 +45,10 @@ internal sealed class GroupResult<TRow>
 
     /// <summary>Whether any member is present.</summary>
     public bool HasMember => _missing.Length < Members.Length;
+
+    /// <summary>Returns a member's rejection of the filter, unless another member, which may run a later version, accepts it.</summary>
+    public string? FindFilterError() =>
+        HasMember ? null : _missing.Select(static each => each.Error).FirstOrDefault(FilterExpression.IsCompileError);
 
     /// <summary>
     /// Describes the missing members. Their errors are quoted, so that no member's error classifies the whole lookup as denied, or its
