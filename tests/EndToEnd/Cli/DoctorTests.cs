@@ -34,15 +34,20 @@ public sealed class DoctorTests
             "the service is found");
     }
 
-    [Theory]
-    [InlineData("", "ADVISORY  backups: no server saves snapshots on a schedule")]
-    [InlineData("recommended", "No problems found")]
-    public async Task Server_without_the_preset_has_no_backups(string preset, string expected)
+    [Fact]
+    public async Task Server_without_the_preset_has_no_backups()
     {
-        using Agent agent = await Agent.StartAsync(new AgentOptions { Config = $$"""{"preset":"{{preset}}"}""" });
+        using Agent agent = await Agent.StartAsync(new AgentOptions());
         CommandResult result = await agent.Run("doctor", "-only=backups");
         Assert.Equal(0, result.Exit);
-        Assert.StartsWith(expected, result.Out, StringComparison.Ordinal);
+        Assert.StartsWith("ADVISORY  backups: no server saves snapshots on a schedule", result.Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Server_with_the_preset_has_fresh_backups()
+    {
+        using Agent agent = await Agent.StartAsync(new AgentOptions { Config = """{"preset":"recommended"}""" });
+        await Until.True(async () => (await agent.Run("doctor", "-only=backups")).Out == "OK        backups\n", "the first snapshot");
     }
 
     [Fact]

@@ -116,6 +116,7 @@ internal sealed class ServerDiagnosis(DoctorClient client, Diagnosis diagnosis, 
     /// <summary>An advisory, because another program may save snapshots. A server that sent no report may have a schedule.</summary>
     private void CheckSchedules(SurveyedServer[] servers)
     {
+        if (servers.Any(static each => each.AreBackupsFresh)) diagnosis.MarkChecked(Areas.Backups);
         if (servers.Length == 0 || !servers.All(static each => each.AreBackupsDisabled)) return;
         diagnosis.AddAdvisory(
             Areas.Backups,

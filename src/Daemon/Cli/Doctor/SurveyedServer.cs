@@ -77,6 +77,8 @@ internal sealed class SurveyedServer(JsonElement item)
 
     public bool AreBackupsDisabled { get; } = item.Field("Report").Flag("BackupsDisabled");
 
+    public bool AreBackupsFresh { get; } = item.Field("Report").Flag("BackupsFresh");
+
     public bool IsRestoreIgnored { get; } = item.Field("Report").Flag("RestoreIgnored");
 
     public long KvStoreBytes { get; } = (long)item.Field("Report").Number("KVStoreBytes");

@@ -72,6 +72,10 @@ public sealed record ServerReport
     [Field(OmitEmpty = true)]
     public bool BackupsDisabled { get; init; }
 
+    /// <summary>Whether the server has a recent scheduled snapshot. Omitted if it has none, and by Consul.Fast 0.5.0.</summary>
+    [Field(OmitEmpty = true)]
+    public bool BackupsFresh { get; init; }
+
     /// <summary>Whether the server has <c>restore</c> set, but its cluster has never restored a snapshot. Omitted if false.</summary>
     [Field(OmitEmpty = true)]
     public bool RestoreIgnored { get; init; }

@@ -27,6 +27,7 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
     private readonly BackgroundTask _task;
     private volatile SnapshotScheduleConfig _config;
     private volatile string _failure = "";
+    private long _newestTicks;
 
     public SnapshotSchedule(IServerContext server, AgentConfig config, BackupWriter writer, ILogger logger)
     {
@@ -41,6 +42,10 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
 
     /// <summary>The error from the last attempt. Empty if it succeeded or scheduled snapshots are disabled.</summary>
     public string Failure => IsEnabled ? _failure : "";
+
+    /// <summary>Whether the newest snapshot is less than two intervals old, which leaves time to save the one that is due.</summary>
+    public bool IsFresh =>
+        IsEnabled && (_server.Time.GetUtcNow().UtcTicks - Volatile.Read(ref _newestTicks)) / 2 < _config.Interval.Ticks;
 
     public void Start() => _task.StartOnThreadPool(RunAsync);
 
@@ -124,6 +129,7 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
     {
         DateTime now = _server.Time.GetUtcNow().UtcDateTime;
         DateTime newest = saved.FirstOrDefault(time => time <= now, DateTime.UnixEpoch);
+        Volatile.Write(ref _newestTicks, newest.Ticks);
         _server.Metrics.SetGauge("snapshot.schedule.last_success", (newest - DateTime.UnixEpoch).TotalSeconds);
     }
 

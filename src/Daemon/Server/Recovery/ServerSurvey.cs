@@ -210,6 +210,7 @@ internal sealed class ServerSurvey(
             SkippedIntentions = server.ConsistentReadReady ? [.. bootstrap.DescribeSkippedIntentions()] : null,
             BackupError = schedule.Failure,
             BackupsDisabled = !schedule.IsEnabled,
+            BackupsFresh = schedule.IsFresh,
             RestoreIgnored = IgnoredRestore.Applies(server),
             StateLevel = levels.Level,
             IgnoresIdempotencyKeys = levels.IgnoresKeys,

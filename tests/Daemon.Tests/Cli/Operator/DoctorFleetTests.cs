@@ -87,11 +87,12 @@ public sealed class DoctorFleetTests
     }
 
     [Theory]
-    [InlineData("true", "ADVISORY  backups: no server saves snapshots on a schedule")]
-    [InlineData("false", "No problems found")]
-    public async Task Missing_backups_are_reported_unless_one_server_has_a_schedule(string isDisabled, string expected)
+    [InlineData("\"BackupsDisabled\":true", "ADVISORY  backups: no server saves snapshots on a schedule")]
+    [InlineData("\"BackupsFresh\":false", "No problems found")]
+    [InlineData("\"BackupsFresh\":true", "OK        backups")]
+    public async Task Backups_need_one_server_with_a_schedule(string field, string expected)
     {
-        using StubAgent agent = CreateAgent(Describe("s1", "true"), Describe("s2", isDisabled));
+        using StubAgent agent = CreateAgent(Describe("s1", "\"BackupsDisabled\":true"), Describe("s2", field));
 
         CliRun run = await agent.Run("doctor", "-only=backups");
 
@@ -99,7 +100,7 @@ public sealed class DoctorFleetTests
         Assert.StartsWith(expected, run.Out, StringComparison.Ordinal);
 
         static string Describe(string name, string value) =>
-            Voter(name).Replace("\"Version\"", $"\"BackupsDisabled\":{value},\"Version\"", StringComparison.Ordinal);
+            Voter(name).Replace("\"Version\"", $"{value},\"Version\"", StringComparison.Ordinal);
     }
 
     private static object Failing(string service) =>
