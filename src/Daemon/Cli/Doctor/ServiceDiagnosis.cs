@@ -17,6 +17,8 @@ internal sealed class ServiceDiagnosis(DoctorClient client, Diagnosis diagnosis,
     private const int OrdinaryFailures = 3;
     private const double OrdinaryFailureShare = 0.05;
 
+    private readonly ExternalCheckDiagnosis _external = new(client, diagnosis, remedies);
+
     /// <param name="agent">Null if the token may not read the agent.</param>
     public async Task RunAsync(AgentInfo? agent)
     {
@@ -33,6 +35,7 @@ internal sealed class ServiceDiagnosis(DoctorClient client, Diagnosis diagnosis,
             diagnosis.MarkUnknown([Areas.Services], $"ACLs hide nodes or services from this token (requires {Permissions})");
         diagnosis.MarkChecked(Areas.Services);
         CheckAgents(nodes);
+        await _external.FindProblemsAsync(nodes, agent);
         // Only the first findings are printed, so the services with the smallest healthy share come first.
         IEnumerable<CatalogInstance[]> impaired =
             from service in nodes.SelectMany(static node => node.Instances)
@@ -47,7 +50,7 @@ internal sealed class ServiceDiagnosis(DoctorClient client, Diagnosis diagnosis,
             ReportUnchecked(node);
         foreach (string message in nodes.SelectMany(static node => node.InactiveProxySettings))
             diagnosis.AddAdvisory(Areas.Services, message);
-        await new ExternalCheckDiagnosis(client, diagnosis, remedies).RunAsync(reply, agent);
+        _external.ReportRemaining();
     }
 
     /// <summary>Reports the failed agents that have services, unless these are in maintenance mode.</summary>
@@ -56,7 +59,7 @@ internal sealed class ServiceDiagnosis(DoctorClient client, Diagnosis diagnosis,
         string[] failed =
             [.. from node in nodes where node.Instances.Any(static instance => instance.Cause is { IsOfAgent: true }) select node.Name];
         if (failed.Length == 0) return;
-        int agents = nodes.Count(static node => node.Checks.Any(static check => check.IsOfAgent));
+        int agents = nodes.Count(static node => node.HasAgent);
         bool isOrdinary = failed.Length <= Math.Max(OrdinaryFailures, agents * OrdinaryFailureShare);
         string message = failed.Length == 1
             ? $"the agent on {failed[0]} has failed, so its services are excluded from DNS and health queries. "
@@ -79,9 +82,11 @@ internal sealed class ServiceDiagnosis(DoctorClient client, Diagnosis diagnosis,
         if (failing.Length > 0) counts.Add($"{failing.Length} critical");
         if (maintained.Length > 0) counts.Add($"{maintained.Length} in maintenance");
         string state = healthy == 0 ? "no healthy instance" : $"{healthy} of {instances.Length} instances healthy";
-        (string cause, string remedy) = failing.Length > 0 ? ExplainFailure(failing[0]) : ExplainMaintenance(maintained[0], queriedNode);
+        Finding? stuck = failing.Length > 0 ? _external.Explain(failing[0].Cause!) : null;
+        (string cause, string remedy) = stuck is not null ? (stuck.Message, stuck.Remedy)
+            : failing.Length > 0 ? ExplainFailure(failing[0]) : ExplainMaintenance(maintained[0], queriedNode);
         diagnosis.Add(new Finding(
-            Areas.Services, healthy == 0 && failing.Length > 0 ? Severity.Warning : Severity.Advisory,
+            Areas.Services, healthy == 0 && failing.Length > 0 ? Severity.Warning : stuck?.Severity ?? Severity.Advisory,
             $"{instances[0].Service} has {state} ({string.Join(", ", counts)}): {cause}", remedy));
     }
 

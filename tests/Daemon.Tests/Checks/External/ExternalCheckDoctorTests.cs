@@ -41,13 +41,39 @@ public sealed class ExternalCheckDoctorTests
     [Fact]
     public async Task Ping_check_is_a_leftover_unless_consul_esm_is_passing()
     {
-        Assert.Contains("consul-esm has left the check externalNodeHealth on old", (await RunAsync([Pinged], "", 404)).Out);
+        Assert.Contains("consul-esm has left the check \"externalNodeHealth\" on old", (await RunAsync([Pinged], "", 404)).Out);
         Assert.StartsWith("OK", (await RunAsync([Pinged, Database(""), Esm], "", 404)).Out);
     }
 
-    private static string Database(string output) => $$$"""
+    [Theory]
+    [InlineData("", "zone", "no agent runs the check \"port\" on db")]
+    [InlineData("", "external-node", "there is no result yet for the check \"port\" on db")]
+    [InlineData("Not run: it is a script", "external-node", "the status never changes for the check \"port\" on db, because it is a script")]
+    [InlineData("refused", "external-node", "postgres on db is critical; failing check")]
+    public async Task Critical_check_has_one_finding(string output, string selects, string cause)
+    {
+        CliRun run = await RunAsync([Database(output, "critical")], $"[{Holder(selects)}]");
+        Assert.Contains($"has no healthy instance (1 critical): {cause}", GetOnlyFinding(run));
+        Assert.Equal(2, run.Exit);
+    }
+
+    [Fact]
+    public async Task Problem_of_the_runner_is_not_repeated_for_its_checks() => Assert.Contains(
+        "runner cannot update", GetOnlyFinding(await RunAsync([Database("")], $"[{Holder("external-node", "its token lacks")}]")));
+
+    [Fact]
+    public async Task Problem_of_the_queried_agent_is_not_repeated_for_its_checks()
+    {
+        using StubAgent agent = CreateAgent(Voter("s1")).Respond("GET /v1/internal/ui/nodes?stale=", $"[{Database("")}]")
+            .Respond("GET /v1/agent/self", Self(stats: """ "external_checks":{"error":"Permission denied"} """));
+        Assert.Contains("s1 cannot run external checks", GetOnlyFinding(await agent.Run("doctor", "-only=services")));
+    }
+
+    private static string GetOnlyFinding(CliRun run) => Assert.Single(run.Out.Split('\n'), static line => line.Contains(" services: "));
+
+    private static string Database(string output, string status = "passing") => $$$"""
         {"Node":"db","Meta":{"external-node":"true"},"Services":[{"ID":"postgres"}],"Checks":[
-          {"Node":"db","CheckID":"port","ServiceID":"postgres","Status":"passing","Output":"{{{output}}}","Definition":{"TCP":"db:5432"}}]}
+          {"Node":"db","CheckID":"port","ServiceID":"postgres","Status":"{{{status}}}","Output":"{{{output}}}","Definition":{"TCP":"db:5432"}}]}
         """;
 
     private static string Holder(string selects, string problem = "") => JsonSerializer.Serialize(new

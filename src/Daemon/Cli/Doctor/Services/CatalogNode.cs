@@ -1,19 +1,24 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Agent;
 using Consul.Fast.Daemon.Agent.Local;
+using Consul.Fast.Daemon.Checks.External;
 using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Json;
+using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cli.Doctor;
 
 /// <summary>One entry of <c>/v1/internal/ui/nodes</c>.</summary>
 internal sealed class CatalogNode
 {
+    private readonly SortedMap<string> _meta;
+
     public CatalogNode(JsonElement item)
     {
         Name = item.Text("Node");
-        IsExternal = item.Field("Meta").Text("external-node") == "true";
-        Checks = [.. item.Items("Checks").Select(static check => new CatalogCheck(check))];
+        _meta = ReadMeta(item, "Meta");
+        Checks = [.. item.Items("Checks").Select(check => new CatalogCheck(check, Name))];
         ILookup<string, CatalogCheck> critical = Checks.Where(static check => check.IsCritical)
             .ToLookup(static check => check.ServiceId, StringComparer.OrdinalIgnoreCase);
         Instances = [.. item.Items("Services").Select(service => ReadInstance(service, critical))];
@@ -22,13 +27,24 @@ internal sealed class CatalogNode
 
     public string Name { get; }
 
-    public bool IsExternal { get; }
+    public bool IsExternal => Matches(ExternalCheckConfig.DefaultNodeMeta);
+
+    public bool HasAgent => Checks.Any(static check => check.IsOfAgent);
+
+    /// <summary>Whether the node has an instance of consul-esm whose checks all pass.</summary>
+    public bool RunsEsm => Instances.Any(instance => instance.Service == ExternalDefinition.EsmService
+        && Checks.All(check => check.IsPassing || (check.ServiceId.Length > 0 && check.ServiceId != instance.Id)));
 
     public CatalogCheck[] Checks { get; }
 
     public CatalogInstance[] Instances { get; }
 
     public string[] InactiveProxySettings { get; }
+
+    public static SortedMap<string> ReadMeta(JsonElement item, string name) =>
+        SortedMap<string>.Create(item.Members(name).Select(static pair => KeyValuePair.Create(pair.Name, pair.Value.Text())));
+
+    public bool Matches(SortedMap<string> pairs) => pairs.All(pair => _meta.TryGetValue(pair.Key, out string value) && value == pair.Value);
 
     /// <param name="critical">The node's critical checks by service ID, which is empty for the checks of the node itself.</param>
     private CatalogInstance ReadInstance(JsonElement service, ILookup<string, CatalogCheck> critical)
@@ -52,9 +68,11 @@ internal sealed class CatalogNode
 /// </param>
 internal sealed record CatalogInstance(string Service, string Node, string Id, CatalogCheck? Cause);
 
-internal sealed class CatalogCheck(JsonElement item)
+internal sealed class CatalogCheck(JsonElement item, string node)
 {
-    private readonly string _id = item.Text("CheckID");
+    public string Id { get; } = item.Text("CheckID");
+
+    public string Node => node;
 
     public string Name { get; } = item.Text("Name");
 
@@ -67,11 +85,18 @@ internal sealed class CatalogCheck(JsonElement item)
 
     public bool IsCritical { get; } = item.Text("Status") == "critical";
 
+    public bool IsPassing { get; } = item.Text("Status") == "passing";
+
+    /// <summary>Whether the check has a definition, which an agent must run for its status to change.</summary>
+    public bool NeedsRunner { get; } = item.Field("Definition") is { ValueKind: JsonValueKind.Object } definition
+        && definition.GetPropertyCount() > 0
+        && ExternalDefinition.NeedsRunner(RecordInput.HealthCheck(new JsonFields(item, "HealthCheck")).Definition);
+
     public bool IsTtl { get; } = item.Text("Type") == "ttl";
 
     /// <summary>Whether the check has the gossip status of the node's agent.</summary>
-    public bool IsOfAgent => _id == LocalState.SerfCheckId;
+    public bool IsOfAgent => Id == LocalState.SerfCheckId;
 
     public bool IsMaintenance =>
-        _id == LocalAgent.NodeMaintenanceCheckId || _id.StartsWith(LocalAgent.ServiceMaintenancePrefix, StringComparison.Ordinal);
+        Id == LocalAgent.NodeMaintenanceCheckId || Id.StartsWith(LocalAgent.ServiceMaintenancePrefix, StringComparison.Ordinal);
 }
