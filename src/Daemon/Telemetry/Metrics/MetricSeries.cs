@@ -29,6 +29,7 @@ internal sealed class MetricSeries : IMetricSeries
         Kind = kind;
         Name = name;
         Labels = labels;
+        SortedLabels = [.. labels.OrderBy(static label => label.Name, StringComparer.Ordinal)];
         if (quantiles && kind == MetricKind.Sample) _quantiles = new QuantileWindow();
     }
 
@@ -38,6 +39,8 @@ internal sealed class MetricSeries : IMetricSeries
     public string Name { get; }
 
     public MetricLabel[] Labels { get; }
+
+    public MetricLabel[] SortedLabels { get; }
 
     /// <summary>False while a filter drops this series.</summary>
     public bool Enabled { get; internal set; } = true;

@@ -12,6 +12,10 @@ namespace Consul.Fast.Daemon.Telemetry.Metrics;
 /// </summary>
 internal sealed class MetricsRegistry : IMetrics
 {
+    private static readonly Comparer<MetricSeries> s_order = Comparer<MetricSeries>.Create(static (one, other) =>
+        one.Name != other.Name ? string.CompareOrdinal(one.Name, other.Name)
+        : string.CompareOrdinal(MetricLabel.Join(one.Labels), MetricLabel.Join(other.Labels)));
+
     private readonly ConcurrentDictionary<string, MetricSeries> _counters = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, MetricSeries> _samples = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, MetricSeries> _gauges = new(StringComparer.Ordinal);
@@ -28,6 +32,8 @@ internal sealed class MetricsRegistry : IMetrics
     private readonly Dictionary<string, ConcurrentStack<MetricSeries>> _loadSeries =
         LoadMetrics.All.ToDictionary(static name => name, static _ => new ConcurrentStack<MetricSeries>(), StringComparer.Ordinal);
 
+    private readonly Lock _creating = new();
+    private volatile MetricSeries[] _sorted = [];
     private volatile PrefixFilter _filter;
 
     /// <param name="hostname">Included in gauge names if the configuration asks for it.</param>
@@ -82,7 +88,7 @@ internal sealed class MetricsRegistry : IMetrics
         if (labels.Length == 0)
             return Find(kind switch { MetricKind.Counter => _counters, MetricKind.Sample => _samples, _ => _gauges }, kind, name);
         string key = $"{kind} {name}{MetricLabel.Join(labels)}";
-        return _labelled.GetOrAdd(key, _ => Create(kind, name, labels));
+        return _labelled.TryGetValue(key, out MetricSeries? series) ? series : Add(_labelled, key, kind, name, labels);
     }
 
     /// <summary>Applies new filters to all metrics.</summary>
@@ -93,12 +99,7 @@ internal sealed class MetricsRegistry : IMetrics
     }
 
     /// <summary>Returns all series, sorted by name and labels.</summary>
-    public IReadOnlyList<MetricSeries> All() =>
-    [
-        .. _counters.Values.Concat(_samples.Values).Concat(_gauges.Values).Concat(_labelled.Values)
-            .OrderBy(static series => series.Name, StringComparer.Ordinal)
-            .ThenBy(static series => MetricLabel.Join(series.Labels), StringComparer.Ordinal),
-    ];
+    public IReadOnlyList<MetricSeries> All() => _sorted;
 
     /// <summary>Returns the last complete interval, or the partial first interval if none is complete yet.</summary>
     public MetricsSnapshot LastInterval() => Snapshot(Math.Max(CurrentInterval - 1, _firstInterval));
@@ -123,8 +124,9 @@ internal sealed class MetricsRegistry : IMetrics
 
     private MetricsSnapshot Snapshot(long interval)
     {
-        var values = new List<(MetricSeries, Aggregate)>();
-        foreach (MetricSeries series in All())
+        MetricSeries[] all = _sorted;
+        var values = new List<(MetricSeries, Aggregate)>(all.Length);
+        foreach (MetricSeries series in all)
         {
             if (series is { IsLoadFigure: true, Enabled: false }) continue;
             if (series.TryRead(interval, out Aggregate aggregate)) values.Add((series, aggregate));
@@ -137,7 +139,21 @@ internal sealed class MetricsRegistry : IMetrics
     }
 
     private MetricSeries Find(ConcurrentDictionary<string, MetricSeries> group, MetricKind kind, string name) =>
-        group.TryGetValue(name, out MetricSeries? series) ? series : group.GetOrAdd(name, Create(kind, name, []));
+        group.TryGetValue(name, out MetricSeries? series) ? series : Add(group, name, kind, name, []);
+
+    private MetricSeries Add(
+        ConcurrentDictionary<string, MetricSeries> group, string key, MetricKind kind, string name, MetricLabel[] labels)
+    {
+        lock (_creating)
+        {
+            if (group.TryGetValue(key, out MetricSeries? series)) return series;
+            series = Create(kind, name, labels);
+            int position = Array.BinarySearch(_sorted, series, s_order);
+            if (position < 0) position = ~position;
+            _sorted = [.. _sorted.AsSpan(..position), series, .. _sorted.AsSpan(position..)];
+            return group[key] = series;
+        }
+    }
 
     private MetricSeries Create(MetricKind kind, string name, MetricLabel[] labels)
     {

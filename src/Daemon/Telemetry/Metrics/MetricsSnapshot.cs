@@ -19,8 +19,8 @@ internal sealed class MetricsSnapshot(DateTime start, IReadOnlyList<(MetricSerie
             // Skip gauges without a value, because JSON cannot represent NaN.
             if (double.IsNaN(aggregate.Last)) continue;
             writer.WriteStartObject();
-            writer.WriteString("Name", series.Name);
-            WriteNumber(writer, "Value", aggregate.Last);
+            writer.WriteString("Name"u8, series.Name);
+            WriteNumber(writer, "Value"u8, aggregate.Last);
             WriteLabels(writer, series);
             writer.WriteEndObject();
         }
@@ -62,14 +62,14 @@ internal sealed class MetricsSnapshot(DateTime start, IReadOnlyList<(MetricSerie
         foreach ((MetricSeries series, Aggregate aggregate) in Get(kind))
         {
             writer.WriteStartObject();
-            writer.WriteString("Name", series.Name);
-            writer.WriteNumber("Count", aggregate.Count);
-            WriteNumber(writer, "Rate", aggregate.Sum / MetricSeries.IntervalLength.TotalSeconds);
-            WriteNumber(writer, "Sum", aggregate.Sum);
-            WriteNumber(writer, "Min", aggregate.Min);
-            WriteNumber(writer, "Max", aggregate.Max);
-            WriteNumber(writer, "Mean", aggregate.Mean);
-            WriteNumber(writer, "Stddev", aggregate.StandardDeviation);
+            writer.WriteString("Name"u8, series.Name);
+            writer.WriteNumber("Count"u8, aggregate.Count);
+            WriteNumber(writer, "Rate"u8, aggregate.Sum / MetricSeries.IntervalLength.TotalSeconds);
+            WriteNumber(writer, "Sum"u8, aggregate.Sum);
+            WriteNumber(writer, "Min"u8, aggregate.Min);
+            WriteNumber(writer, "Max"u8, aggregate.Max);
+            WriteNumber(writer, "Mean"u8, aggregate.Mean);
+            WriteNumber(writer, "Stddev"u8, aggregate.StandardDeviation);
             WriteLabels(writer, series);
             writer.WriteEndObject();
         }
@@ -79,17 +79,17 @@ internal sealed class MetricsSnapshot(DateTime start, IReadOnlyList<(MetricSerie
 
     private static void WriteLabels(Utf8JsonWriter writer, MetricSeries series)
     {
-        writer.WriteStartObject("Labels");
-        foreach (MetricLabel label in series.Labels.OrderBy(static label => label.Name, StringComparer.Ordinal))
-        {
-            writer.WriteString(label.Name, label.Value);
-        }
-
+        writer.WriteStartObject("Labels"u8);
+        foreach (MetricLabel label in series.SortedLabels) writer.WriteString(label.Name, label.Value);
         writer.WriteEndObject();
     }
 
-    private static void WriteNumber(Utf8JsonWriter writer, string name, double value) =>
-        writer.WriteNumber(name, double.IsFinite(value) ? value : 0);
+    /// <summary>Most values are whole numbers, which are much faster to format as integers.</summary>
+    private static void WriteNumber(Utf8JsonWriter writer, ReadOnlySpan<byte> name, double value)
+    {
+        if (value == (int)value) writer.WriteNumber(name, (int)value);
+        else writer.WriteNumber(name, double.IsFinite(value) ? value : 0);
+    }
 
     private static string FlatName(MetricSeries series) =>
         series.Labels.Aggregate(new StringBuilder(series.Name), static (name, label) => name.Append('.').Append(label.Value)).ToString();
