@@ -109,7 +109,8 @@ internal sealed class StateFiles(string directory, bool durable, ILogger logger)
     {
         try
         {
-            return File.ReadAllBytes(path);
+            // Every new ID's file is missing, and an exception costs more than the check.
+            return Path.Exists(path) ? File.ReadAllBytes(path) : null;
         }
         catch (Exception ex) when (ex is FileNotFoundException or DirectoryNotFoundException)
         {
