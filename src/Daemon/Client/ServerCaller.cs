@@ -128,7 +128,8 @@ internal sealed class ServerCaller(
         method.IsPromptRead(request) && method.AsRead(request) is { WasQueued: false }
             ? _hedger.CallAsync(server, method, request, cancellation) : pool.CallAsync(server, method.Call, request, cancellation);
 
-    private RpcResult<TReply> Accept<TReply>(RpcServerAddress server, QueryRequest? read, IIdentifiedWrite? write, in RpcResult<TReply> reply)
+    private RpcResult<TReply> Accept<TReply>(
+        RpcServerAddress server, QueryRequest? read, IIdentifiedWrite? write, in RpcResult<TReply> reply)
     {
         if (read is not null && ServerLag.IsShownBy(server, read, reply.Meta)) servers.RequestProbe(server);
         if (read is null && write is not null) WriteIds?.OnWritten(write, reply.Meta.Notices);
