@@ -1,4 +1,3 @@
-using System.Security.Cryptography.X509Certificates;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Cache;
 using Consul.Fast.Daemon.Pki;
@@ -209,11 +208,7 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
         return RpcResult<IssuedCert>.Fail("the new certificate is not valid yet");
     }
 
-    private static string GetCaId(IssuedCert issued)
-    {
-        using X509Certificate2 certificate = CertificateText.Read(issued.CertPem);
-        return CertificateText.AuthorityKeyId(certificate);
-    }
+    private static string GetCaId(IssuedCert issued) => CertificateText.ReadAuthorityKeyId(issued.CertPem);
 
     /// <param name="initial">The certificate of a new entry; null for none.</param>
     private Entry Open(string key, CachedLeaf? initial = null)

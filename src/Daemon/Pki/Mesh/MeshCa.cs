@@ -20,7 +20,6 @@ internal sealed class MeshCa
     public static readonly TimeSpan CrossSignedLifetime = TimeSpan.FromDays(7);
 
     private const int RootYears = 10;
-    private const string AuthorityKeyId = "2.5.29.35";
 
     private static readonly X509Extension s_leafUsage = new X509KeyUsageExtension(
         X509KeyUsageFlags.DigitalSignature | X509KeyUsageFlags.KeyEncipherment | X509KeyUsageFlags.DataEncipherment
@@ -75,12 +74,13 @@ internal sealed class MeshCa
             new SubjectNames([], [], [id.ToString()]).ToExtension(),
         ];
         DateTimeOffset end = lifetime > TimeSpan.Zero ? now + lifetime : now.AddYears(RootYears);
-        return Sign(name, key.PublicKey, extensions, name, key.Generator, now, end, serial);
+        using X509Certificate2 root = Sign(name, key.PublicKey, extensions, name, key.Generator, now, end, serial);
+        return CertificateText.Write(root);
     }
 
-    /// <summary>Signs a leaf certificate for a service or an agent.</summary>
+    /// <summary>Signs a leaf certificate for a service or an agent. It is not encoded, because parsing costs more than signing.</summary>
     /// <param name="id">The identity to certify. The URIs in the CSR are ignored.</param>
-    public string SignLeaf(SigningRequest request, SpiffeId id, ulong serial, TimeSpan lifetime, DateTimeOffset now) => Sign(
+    public X509Certificate2 SignLeaf(SigningRequest request, SpiffeId id, ulong serial, TimeSpan lifetime, DateTimeOffset now) => Sign(
         GetName(CommonNames.Read(id)!),
         request.Key,
         [
@@ -96,7 +96,8 @@ internal sealed class MeshCa
     {
         List<X509Extension> extensions = [s_caUsage, s_intermediateConstraints, SubjectKeyId(request.Key), _keyId];
         if (request.Names.Uris.Count > 0) extensions.Add(request.Names.ToExtension());
-        return Sign(request.Subject, request.Key, extensions, now - Drift, lifetime, serial);
+        using X509Certificate2 intermediate = Sign(request.Subject, request.Key, extensions, now - Drift, lifetime, serial);
+        return CertificateText.Write(intermediate);
     }
 
     /// <summary>Cross-signs another root, so that peers that trust only this root accept certificates issued by the other.</summary>
@@ -105,12 +106,13 @@ internal sealed class MeshCa
         var extensions = new List<X509Extension>();
         foreach (X509Extension extension in root.Extensions)
         {
-            if (extension.Oid?.Value == AuthorityKeyId) continue;
+            if (extension.Oid?.Value == CertificateText.AuthorityKeyIdOid) continue;
             extensions.Add(extension);
             if (extension is X509SubjectKeyIdentifierExtension) extensions.Add(_keyId);
         }
 
-        return Sign(root.SubjectName, root.PublicKey, extensions, now - Drift, CrossSignedLifetime, serial);
+        using X509Certificate2 crossSigned = Sign(root.SubjectName, root.PublicKey, extensions, now - Drift, CrossSignedLifetime, serial);
+        return CertificateText.Write(crossSigned);
     }
 
     /// <summary>Builds a subject that consists only of a common name, encoded as Consul encodes it.</summary>
@@ -153,14 +155,14 @@ internal sealed class MeshCa
     private static X509AuthorityKeyIdentifierExtension GetKeyId(ReadOnlySpan<byte> id) =>
         X509AuthorityKeyIdentifierExtension.CreateFromSubjectKeyIdentifier(id);
 
-    private string Sign(
+    private X509Certificate2 Sign(
         X500DistinguishedName subject, PublicKey key, IEnumerable<X509Extension> extensions, DateTimeOffset from, TimeSpan lifetime,
         ulong serial)
     {
         lock (_gate) return Sign(subject, key, extensions, _name, _generator, from, from + lifetime, serial);
     }
 
-    private static string Sign(
+    private static X509Certificate2 Sign(
         X500DistinguishedName subject, PublicKey key, IEnumerable<X509Extension> extensions, X500DistinguishedName issuer,
         X509SignatureGenerator generator, DateTimeOffset from, DateTimeOffset to, ulong serial)
     {
@@ -168,7 +170,6 @@ internal sealed class MeshCa
         foreach (X509Extension extension in extensions) request.CertificateExtensions.Add(extension);
         Span<byte> number = stackalloc byte[sizeof(ulong)];
         BinaryPrimitives.WriteUInt64BigEndian(number, serial);
-        using X509Certificate2 certificate = request.Create(issuer, generator, from, to, number);
-        return CertificateText.Write(certificate);
+        return request.Create(issuer, generator, from, to, number);
     }
 }

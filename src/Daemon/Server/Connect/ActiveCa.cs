@@ -54,11 +54,10 @@ internal sealed class ActiveCa
     /// Verifies a leaf certificate from the provider, and appends the unexpired intermediates. Must not be called concurrently. A start of
     /// validity in the future is accepted, because it only shows that two clocks differ.
     /// </summary>
-    public RpcResult<IssuedCert> Complete(string pem, SigningRequest request, SpiffeId id, DateTimeOffset now)
+    public RpcResult<IssuedCert> Complete(X509Certificate2 leaf, SigningRequest request, SpiffeId id, DateTimeOffset now)
     {
         try
         {
-            using X509Certificate2 leaf = CertificateText.Read(pem);
             X509Certificate2[] chain = [leaf, .. _intermediates.Where(each => GetExpiry(each) > now)];
             if ((CheckSubject(leaf, request, id) ?? CheckChain(chain, now)) is { } problem) return Reject(problem);
             return new IssuedCert

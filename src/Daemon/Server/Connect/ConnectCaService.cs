@@ -1,3 +1,4 @@
+using System.Security.Cryptography.X509Certificates;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Pki;
@@ -58,10 +59,9 @@ internal sealed class ConnectCaService(ConnectContext context, BlockingQuery que
         {
             RpcResult<IssuedCert> issued = await IssueAsync(active, request, id, mayRetry: true);
             if (issued.Error is not null) return issued;
-            var note = new CALeafRequest { Op = CALeafRequest.IncrementIndex, Datacenter = context.Server.Datacenter };
-            RpcResult<object?> noted = await context.ApplyAsync(note);
-            return noted.Error is { } recordError ? RpcResult<IssuedCert>.Fail(recordError)
-                : issued.Value with { CreateIndex = (ulong)noted.Value!, ModifyIndex = (ulong)noted.Value! };
+            RpcResult<ulong> index = await RecordAsync(active.Provider);
+            return index.Error is { } unrecorded ? RpcResult<IssuedCert>.Fail(unrecorded)
+                : issued.Value with { CreateIndex = index.Value, ModifyIndex = index.Value };
         }
         finally
         {
@@ -69,12 +69,23 @@ internal sealed class ConnectCaService(ConnectContext context, BlockingQuery que
         }
     }
 
+    /// <summary>Returns the index of a write that was committed after the request arrived, so that it exceeds all earlier ones.</summary>
+    private async ValueTask<RpcResult<ulong>> RecordAsync(ICaProvider provider)
+    {
+        // The built-in provider has just written the serial number.
+        if (provider is BuiltInProvider && ca.Active?.Provider == provider) return context.State.LastIndex;
+        var note = new CALeafRequest { Op = CALeafRequest.IncrementIndex, Datacenter = context.Server.Datacenter };
+        RpcResult<object?> noted = await context.ApplyAsync(note);
+        return noted.Error is { } error ? RpcResult<ulong>.Fail(error) : (ulong)noted.Value!;
+    }
+
     /// <summary>Signs and verifies a certificate. A request that overlaps with a rotation, a renewal or a repair is retried once.</summary>
     private async ValueTask<RpcResult<IssuedCert>> IssueAsync(ActiveCa active, SigningRequest request, SpiffeId id, bool mayRetry)
     {
-        RpcResult<string> signed = await active.Provider.SignAsync(request, id);
+        RpcResult<X509Certificate2> signed = await active.Provider.SignAsync(request, id);
+        using X509Certificate2? leaf = signed.Error is null ? signed.Value : null;
         RpcResult<IssuedCert> issued = signed.Error is { } unsigned ? RpcResult<IssuedCert>.Fail(unsigned)
-            : await _verification.RunAsync(() => active.Complete(signed.Value, request, id, context.Now));
+            : await _verification.RunAsync(() => active.Complete(leaf!, request, id, context.Now));
         if (issued.Error is not { } error || ConnectCaMethods.IsRateLimited(error)) return issued;
         if (ca.Active == active) ca.ReportSigningError(error);
         // A certificate that does not verify may come from an intermediate that is on trial, or about to become active.

@@ -138,7 +138,9 @@ public sealed class CaTests : IAsyncLifetime
     [Fact]
     public async Task Certificates_are_signed_and_have_an_index()
     {
+        ulong before = _server.Raft.LastIndex;
         IssuedCert cert = await SignAsync("web");
+        Assert.Equal(before + 1, _server.Raft.LastIndex);
         ulong serial = _server.Store.Current.ActiveCaRoot!.SerialNumber + 1;
         Assert.Equal(("web", _server.Raft.LastIndex, $"{serial:x2}"), (cert.Service, cert.ModifyIndex, cert.SerialNumber));
         Assert.Equal($"spiffe://{TrustDomain}/ns/default/dc/dc1/svc/web", cert.ServiceUri);
