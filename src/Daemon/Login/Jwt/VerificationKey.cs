@@ -5,10 +5,12 @@ namespace Consul.Fast.Daemon.Login.Jwt;
 
 /// <summary>
 /// A public key that verifies token signatures. It accepts only the algorithms of its own key type, so that a token cannot cause a public
-/// key to be used as an HMAC secret. Immutable.
+/// key to be used as an HMAC secret. A key is loaded once, because that takes longer than a verification. Thread safe.
 /// </summary>
 internal abstract class VerificationKey
 {
+    private readonly Lock _gate = new();
+
     /// <summary>The key ID that tokens refer to, or empty if there is none.</summary>
     public string Id { get; init; } = "";
 
@@ -17,7 +19,7 @@ internal abstract class VerificationKey
         if (token.HasExtensions) return false;
         try
         {
-            return Check(token);
+            lock (_gate) return Check(token);
         }
         catch (CryptographicException)
         {
@@ -31,6 +33,8 @@ internal abstract class VerificationKey
 
 internal sealed class RsaVerificationKey(RSAParameters key) : VerificationKey
 {
+    private readonly Lazy<RSA> _rsa = new(() => RSA.Create(key));
+
     protected override bool Check(SignedToken token)
     {
         (HashAlgorithmName Hash, RSASignaturePadding Padding)? algorithm = token.Algorithm switch
@@ -43,18 +47,17 @@ internal sealed class RsaVerificationKey(RSAParameters key) : VerificationKey
             "PS512" => (HashAlgorithmName.SHA512, RSASignaturePadding.Pss),
             _ => null,
         };
-        if (algorithm is not { } known) return false;
-        using var rsa = RSA.Create(key);
-        return rsa.VerifyData(token.Signed, token.Signature, known.Hash, known.Padding);
+        return algorithm is { } known && _rsa.Value.VerifyData(token.Signed, token.Signature, known.Hash, known.Padding);
     }
 }
 
 /// <param name="key">A key on the P-256, P-384 or P-521 curve.</param>
 internal sealed class EcdsaVerificationKey(ECParameters key) : VerificationKey
 {
+    private readonly Lazy<ECDsa> _ecdsa = new(() => ECDsa.Create(key));
+
     protected override bool Check(SignedToken token)
     {
-        using var ecdsa = ECDsa.Create(key);
         (HashAlgorithmName Hash, int Bits) algorithm = token.Algorithm switch
         {
             "ES256" => (HashAlgorithmName.SHA256, 256),
@@ -62,7 +65,7 @@ internal sealed class EcdsaVerificationKey(ECParameters key) : VerificationKey
             "ES512" => (HashAlgorithmName.SHA512, 521),
             _ => default,
         };
-        return ecdsa.KeySize == algorithm.Bits && ecdsa.VerifyData(
+        return _ecdsa.Value.KeySize == algorithm.Bits && _ecdsa.Value.VerifyData(
             token.Signed, token.Signature, algorithm.Hash, DSASignatureFormat.IeeeP1363FixedFieldConcatenation);
     }
 }
