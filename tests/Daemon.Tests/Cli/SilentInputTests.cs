@@ -28,4 +28,27 @@ public sealed class SilentInputTests
         File.Delete(file);
         Assert.Equal((0, $"Warning: the token file {file} is empty; using the agent's default token, or the anonymous token\n"), (run.Exit, run.Error));
     }
+
+    [Theory]
+    [InlineData("@FILE", "", "", "the token file FILE")]
+    [InlineData("@FILE", " \n", "", "the token file FILE")]
+    [InlineData("-", "\n", "", "standard input")]
+    [InlineData("@FILE", "secret\n", "secret", null)]
+    [InlineData("", "", "", null)]
+    public async Task Agent_token_that_empty_input_clears_gets_a_warning(string argument, string input, string token, string? source)
+    {
+        string file = Path.GetTempFileName();
+        await File.WriteAllTextAsync(file, input);
+        using var agent = new StubAgent { Otherwise = (200, "") };
+
+        CliRun run = await CliRun.Create(
+            ["acl", "set-agent-token", $"-http-addr={agent.Address}", "dns", Expand(argument)], [], Encoding.UTF8.GetBytes(input));
+        File.Delete(file);
+
+        string warning = source is null ? "" : $"Warning: {Expand(source)} is empty, so the agent's \"dns\" token was cleared\n";
+        Assert.Equal(new CliRun(0, "ACL token \"dns\" set successfully\n", warning), run);
+        Assert.Equal($$"""PUT /v1/agent/token/dns {"Token":"{{token}}"}""", Assert.Single(agent.Requests));
+
+        string Expand(string text) => text.Replace("FILE", file, StringComparison.Ordinal);
+    }
 }

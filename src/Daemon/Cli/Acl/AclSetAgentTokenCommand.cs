@@ -66,6 +66,13 @@ internal sealed class AclSetAgentTokenCommand : ClientCommand
         using var body = new ByteArrayContent(Encode(token.Trim()));
         Reply reply = await client.PutAsync("/v1/agent/token/" + path, body: body);
         if (reply.Error is not null) return context.Fail($"Failed to set ACL token \"{type}\": {reply.Error}");
+        // As in Consul, an empty token clears the agent's. An empty file or pipe more often comes from a command that failed.
+        if (string.IsNullOrWhiteSpace(token) && arguments[1] is "-" or ['@', ..])
+        {
+            string source = arguments[1] == "-" ? "standard input" : $"the token file {arguments[1][1..]}";
+            context.Error.WriteLine($"Warning: {source} is empty, so the agent's \"{type}\" token was cleared");
+        }
+
         context.Out.WriteLine($"ACL token \"{type}\" set successfully");
         return ExitCode.Success;
     }
