@@ -52,7 +52,7 @@ internal sealed partial class HttpExchange
 
     private bool IsWrite => !HttpMethods.IsGet(Method) && !HttpMethods.IsHead(Method);
 
-    /// <summary>Parses the query string. Returns false if it has an invalid escape.</summary>
+    /// <summary>Parses the query string. Returns its first error, or null.</summary>
     internal string? ParseQuery() => _query.Parse(_target, _pathEnd + 1);
 
     internal bool PathStartsWith(string prefix) => _decoded is null
