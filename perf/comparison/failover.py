@@ -1,4 +1,4 @@
-"""How long the requests through a client agent wait while a server is stopped, frozen or slow."""
+"""How long the requests through a client agent wait while a server is stopped, crashed, frozen or slow."""
 import argparse
 import contextlib
 import os
@@ -61,6 +61,8 @@ SCENARIOS = [
     Scenario(f"all disks take {SYNC_SECONDS} s per sync", slow_disks, seconds=12),
     Scenario("the leader is stopped", lambda cluster, _: send_signal(cluster.leader, signal.SIGTERM)),
     Scenario("the leader is stopped, with defaults", lambda cluster, _: send_signal(cluster.leader, signal.SIGTERM), has_defaults=True),
+    Scenario("the leader crashes", lambda cluster, _: send_signal(cluster.leader, signal.SIGKILL)),
+    Scenario("the leader crashes, with defaults", lambda cluster, _: send_signal(cluster.leader, signal.SIGKILL), has_defaults=True),
     Scenario("the leader freezes", lambda cluster, _: send_signal(cluster.leader, signal.SIGSTOP)),
     Scenario("the client's own server freezes", lambda _, own: send_signal(own, signal.SIGSTOP)),
 ]
@@ -102,7 +104,7 @@ def describe(requests: list[Future[Outcome]]) -> str:
 
 
 def run(program: str, scenario: Scenario, level: int | None) -> dict[str, str]:
-    with SecuredCluster(program, 0 if scenario.has_defaults else level, raft_multiplier=5 if scenario.has_defaults else 1) as cluster:
+    with SecuredCluster(program, None if scenario.has_defaults else level, raft_multiplier=None if scenario.has_defaults else 1) as cluster:
         cluster.start()
         client = cluster.add_client()
         session = until("a session", lambda: cluster.write("/v1/session/create", {"TTL": "10m"}, client))["ID"]

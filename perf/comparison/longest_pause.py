@@ -6,7 +6,7 @@ import os
 import random
 import time
 from collections.abc import Callable, Iterator, Sequence
-from typing import Any
+from typing import Any, NamedTuple
 
 from .bench import bench, latency
 from .datacenter import set_key
@@ -23,7 +23,27 @@ Cells = Iterator[tuple[str, str | dict[str, str]]]
 Table = Iterator[list[str]]
 
 
-def observe(server: Agent, seconds: float, interval: float, step: Callable[[], object], *flags: str) -> Cells:
+class Observation(NamedTuple):
+    # The report of `bench`.
+    reads: Any
+    # Private memory.
+    first_megabytes: float
+    peak_megabytes: float
+    cores: float
+
+
+class ClientsRun(NamedTuple):
+    leader: Observation
+    # The clients that lost their session or registration.
+    losses: int
+    elections: int
+
+
+# By program. Two tables describe the same run.
+_clients_runs: dict[str, ClientsRun] = {}
+
+
+def observe(server: Agent, seconds: float, interval: float, step: Callable[[], object], *flags: str) -> Observation:
     """Reads one key at a fixed rate, while `step` runs once per interval."""
     filled = peak = server.megabytes("RssAnon")
     cpu, begin, steps = server.cpu(), time.monotonic(), []
@@ -37,9 +57,12 @@ def observe(server: Agent, seconds: float, interval: float, step: Callable[[], o
         for each in steps:
             each.result()
         report = reading.result()
-    yield "a read", {name: latency(report, share) for name, share in (("p99", "P99"), ("p99.9", "P99.9"), ("longest", "Max"))}
-    yield "private memory", {"at the start": f"{thousands(filled)} MB", "peak": f"{thousands(peak)} MB"}
-    yield "CPU", f"{(server.cpu() - cpu) / (time.monotonic() - begin):.2f} cores"
+    return Observation(report, filled, peak, (server.cpu() - cpu) / (time.monotonic() - begin))
+
+
+def describe(observed: Observation) -> Cells:
+    yield "a read", {name: latency(observed.reads, share) for name, share in (("p99", "P99"), ("p99.9", "P99.9"), ("longest", "Max"))}
+    yield "CPU", f"{observed.cores:.2f} cores"
 
 
 def transact(server: Agent, operations: list[dict[str, Any]]) -> None:
@@ -51,7 +74,10 @@ def churn(server: Agent, seconds: float, write: Callable[[Sequence[int]], None],
     with concurrent.futures.ThreadPoolExecutor(4) as pool:
         list(pool.map(lambda first: write(range(first, min(first + batch, rows))), range(0, rows, batch)))
     time.sleep(5)
-    yield from observe(server, seconds, batch / per_second, lambda: write(random.sample(range(rows), min(batch, rows))))
+    observed = observe(server, seconds, batch / per_second, lambda: write(random.sample(range(rows), min(batch, rows))))
+    yield from describe(observed)
+    yield "private memory", {"at the start": f"{thousands(observed.first_megabytes)} MB",
+                             "peak": f"{thousands(observed.peak_megabytes)} MB"}
 
 
 def measure_keys(options: argparse.Namespace, program: str) -> Cells:
@@ -88,13 +114,21 @@ def measure_catalog(options: argparse.Namespace, program: str) -> Cells:
         yield from churn(server, options.minutes * 60, write, options.instances, INSTANCES_PER_SECOND, INSTANCES_PER_TRANSACTION)
 
 
-def measure_clients(options: argparse.Namespace, program: str, count: int) -> Cells:
-    with Fleet(program, options.level, options.raft_multiplier) as fleet:
-        fleet.start(SERVERS)
-        fleet.connect(fleet.servers, fleet.create_node_tokens(count))
-        settle(fleet.servers, interval=1, timeout=30)
-        yield from observe(fleet.current_leader(), options.minutes * 60, 1, lambda: None, f"-token={fleet.management_token}")
-        yield "sessions or registrations lost", str(fleet.count_losses())
+def count_clients(options: argparse.Namespace) -> int:
+    return int(min(options.connected_clients, SERVERS * connections_allowed()))
+
+
+def hold_clients(options: argparse.Namespace, program: str) -> ClientsRun:
+    """Connects the clients and observes the leader, unless another table has already done so."""
+    if program not in _clients_runs:
+        with Fleet(program, options.level, options.raft_multiplier) as fleet:
+            fleet.start(SERVERS)
+            tokens, term = fleet.create_node_tokens(count_clients(options)), fleet.term()
+            fleet.connect(fleet.servers, tokens)
+            settle(fleet.servers, interval=1, timeout=30)
+            leader = observe(fleet.current_leader(), options.minutes * 60, 1, lambda: None, f"-token={fleet.management_token}")
+            _clients_runs[program] = ClientsRun(leader, fleet.count_losses(), fleet.term() - term)
+    return _clients_runs[program]
 
 
 def keys(options: argparse.Namespace, programs: list[str]) -> Table:
@@ -108,6 +142,5 @@ def catalog(options: argparse.Namespace, programs: list[str]) -> Table:
 
 
 def clients(options: argparse.Namespace, programs: list[str]) -> Table:
-    count = min(options.connected_clients, SERVERS * connections_allowed())
-    title = f"{options.minutes:g} min, the leader of three servers with {thousands(count)} connected clients"
-    yield from columns(title, programs, lambda program: measure_clients(options, program, count))
+    title = f"{options.minutes:g} min, the leader of three servers with {thousands(count_clients(options))} connected clients"
+    yield from columns(title, programs, lambda program: describe(hold_clients(options, program).leader))

@@ -1,4 +1,4 @@
-"""Turns the results of the sweep into the tables of the performance page, the README's headline and the chart."""
+"""Turns the results of the sweep into the tables of the performance page and the chart."""
 import json, statistics
 from . import chart
 from .pages import replace_block, table, thousands
@@ -9,16 +9,6 @@ RESULTS = ROOT / "perf/results/sweep.json"
 CHART = ROOT / "docs/images/performance.svg"
 CHART_TEXT = "CPU time per request: how many times cheaper than Consul each workload is"
 TITLES = {"production": "repeated requests", "varied": "varied and changing"}
-# The README's rows: the description and the production workload.
-HEADLINE = [
-    ("read a key", "key"),
-    ("write a key", "put"),
-    ("health of a service with 100 instances", "health-100"),
-    ("DNS lookup of that service", "dns-100"),
-]
-# The production workloads whose allocation the README lists.
-ALLOCATION = ["key", "put"]
-PRODUCTION = {key: workload for workloads in SETS["production"].values() for key, workload in workloads.items()}
 
 
 def load():
@@ -101,38 +91,11 @@ def summary(results):
             describe_versions(conditions), describe_method(conditions)]
 
 
-def losses(results):
-    """Yields the description and the result of each workload that costs more than in Consul."""
-    for name, groups in SETS.items():
-        for workloads in groups.values():
-            for key, workload in workloads.items():
-                if (result := results["workloads"].get(key)) and result["ratio"] < 1:
-                    yield workload.description + ("" if name == "production" else f" ({TITLES[name]})"), result
-
-
-def headline_rows(results):
-    conditions = results["conditions"]
-    yield ["At saturation", f"Consul.Fast {conditions['version']}", describe_consul(conditions), "times cheaper"]
-    selected = [(description, result) for description, name in HEADLINE if (result := results["workloads"].get(name))]
-    for description, result in [*selected, *losses(results)]:
-        yield [f"CPU time: {description}", duration(result["ours"]), duration(result["consul"]), f"{result['ratio']:.1f}"]
-    if values := ratios(results, SETS["production"].values()):
-        yield [f"CPU time: median of {len(values)} workloads", "", "", f"{statistics.median(values):.1f}"]
-    for key in ALLOCATION:
-        if (result := results["workloads"].get(key)) and (counts := allocations(result)):
-            ours, consul = counts
-            yield [f"allocation: {PRODUCTION[key].description}", size(ours), size(consul), f"{consul / ours:.1f}" if ours else ""]
-    for agent, (ours, consul) in results.get("private_megabytes", {}).items():
-        yield [f"private memory afterwards: {agent}", f"{ours} MB", f"{consul} MB", f"{consul / ours:.1f}"]
-
-
 def blocks(results):
     """Returns the lines of each marked block that the results cover."""
     tables = {name: set_rows(results, name) for name in SETS} | {"resident": memory_rows(results)}
     versions = describe_versions(results["conditions"])
     found = {name: [*table(rows), "", versions] for name, each in tables.items() if len(rows := list(each)) > 1}
-    if len(headline := list(headline_rows(results))) > 1:
-        found["headline"] = list(table(headline))
     if any(results["workloads"].values()):
         found["summary"] = summary(results)
     return found

@@ -24,7 +24,7 @@ def concurrently(work, items):
 
 
 class SecuredCluster(contextlib.ExitStack):
-    """`level` is the state level of a Consul.Fast cluster; None selects the highest. `settings` apply to all agents."""
+    """`level` is the state level of a Consul.Fast cluster; None leaves the default. `settings` apply to all agents."""
 
     def __init__(self, program, level=None, raft_multiplier=3, **settings):
         super().__init__()
@@ -43,7 +43,7 @@ class SecuredCluster(contextlib.ExitStack):
         self.servers = self.enter_context(cluster(self._program, size, self._headers, **self._settings("server"), **level))
         self.leader = self.servers[0]
         until("all servers to be voters", lambda: sum(peer["Voter"] for peer in self._raft_configuration()["Servers"]) == size)
-        self._raise_level()
+        self._apply_level()
 
     def add_client(self, server=None):
         return self.enter_context(Agent(self._program, f"-retry-join={(server or self.leader).host}", **self._settings("client")))
@@ -107,13 +107,8 @@ class SecuredCluster(contextlib.ExitStack):
     def _raft_configuration(self):
         return self.read("/v1/operator/raft/configuration")
 
-    def _raise_level(self):
-        configuration = self._raft_configuration()
-        if configuration.get("StateLevel") is None:
-            # Consul has no state levels.
-            self.level = None
-            return
-        if self.level is None:
-            self.level = max(peer.get("MaxStateLevel", 0) for peer in configuration["Servers"])
-        if self.level > 0:
+    def _apply_level(self):
+        """Raises the level of another build, which did not get the setting, and reads the result. Consul has no state levels."""
+        if self.level and "StateLevel" in self._raft_configuration():
             until(f"state level {self.level}", lambda: self.write(f"/v1/operator/raft/state-level?level={self.level}", b""))
+        self.level = self._raft_configuration().get("StateLevel")

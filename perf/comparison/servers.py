@@ -90,13 +90,14 @@ class Process(contextlib.AbstractContextManager):
 
 class Agent(Process):
     def __init__(self, program, *flags, raft_multiplier=2, **settings):
+        """A `raft_multiplier` of None leaves the agent's default."""
         super().__init__()
         self.name = self.host.replace(".", "-")
         defaults = {
             "disable_update_check": True,
             "log_level": "ERROR",
             "limits": {"http_max_conns_per_client": 15000, "rpc_max_conns_per_client": 1_000_000},
-            "performance": {"raft_multiplier": raft_multiplier},
+            "performance": {"raft_multiplier": raft_multiplier} if raft_multiplier else {},
         }
         file = self.folder / "settings.json"
         file.write_text(json.dumps(defaults | settings))

@@ -14,6 +14,15 @@ public sealed class CompareTests
         Assert.Equal(3, output.Split("| a read: longest | ").Length - 1);
     }
 
+    [CompareFact]
+    public async Task Capacity_has_a_rate_for_each_workload_and_holds_its_clients()
+    {
+        string output = await CompareAsync("capacity", "--hold=1", "--max-p99=5000", "--connected-clients=3", "--minutes=0.02");
+        foreach (string row in (string[])["key reads", "key writes", "DNS lookups"])
+            Assert.Matches($@"\| {row} a second \| [\d,]+, p99 [\d.]+ ms \|", output);
+        Assert.Contains("| 3 connected clients for 0.02 min | held, ", output, StringComparison.Ordinal);
+    }
+
     /// <summary>The pool exceeds the backlog of pool events, and a tenth of it the leader's batch of node updates.</summary>
     [CompareFact]
     public async Task Agents_in_a_large_pool_find_their_servers_and_the_catalog_follows_the_members()
