@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Browser.Tests;
@@ -119,7 +120,8 @@ public sealed class OutageTests(Stage stage)
         proxy.Handler = request => request.Url!.Segments[^1] == "members" ? new FakeResponse(200, members.ToJsonString()) : null;
         await using Tab tab = await stage.OpenAsync("", proxy);
         await tab.Sees($"2 agents running: 1 on Consul.Fast {version} and 1 on Consul 1.9.5.");
-        Assert.Equal([$"Consul.Fast Version {version}"], await tab.Texts(".brand"));
+        // The sidebar has no space for the commit of a development build.
+        Assert.Equal([$"Consul.Fast Version {Regex.Replace(version, @"-dev\..*", "-dev")}"], await tab.Texts(".brand"));
         Assert.Equal([$"Consul.Fast {version}"], await tab.Texts(".servers tbody td:last-child"));
         await tab.Click("Nodes");
         await tab.Sees("Consul 1.9.5");

@@ -58,7 +58,7 @@ function frame() {
   const dc = datacenter(), names = here().names, area = names[0] === 'setting' ? 'setting' : names[1] || 'overview';
   document.title = [names[2] && area !== 'kv' && area !== 'intentions' ? names[2] : names.filter(name => name && name !== 'edit').at(-1), places.find(([name]) => name === area)?.[1], dc, 'Consul.Fast'].filter((title, at, all) => title && all.indexOf(title) === at).join(' · ');
   render(nav,
-    h('div', { class: 'brand' }, h('a', { href: link(dc, 'overview'), 'aria-label': `Consul.Fast: overview of ${dc}` }, mark(), h('span', {}, 'Consul.Fast')), h('small', { title: settings.version }, `Version ${settings.version}`)),
+    h('div', { class: 'brand' }, h('a', { href: link(dc, 'overview'), 'aria-label': `Consul.Fast: overview of ${dc}` }, mark(), h('span', {}, 'Consul.Fast')), h('small', { title: settings.version }, `Version ${settings.version.replace(/-dev\..*/, '-dev')}`)),
     h('div', { class: 'dc' }, h('small', {}, 'Datacenter'),
       datacenters.length < 2 ? dc : h('select', { 'aria-label': 'Datacenter', value: dc, onchange: event => go(link(event.target.value, area === 'setting' ? 'overview' : area)) }, datacenters.map(name => h('option', { value: name }, name)))),
     h('div', { class: 'items' },
