@@ -30,7 +30,10 @@ public sealed class HttpsMemoryTests : IDisposable
     private readonly TlsFiles _files;
     private readonly LogLines _log = new();
     private readonly List<HttpClient> _clients = [];
+    private readonly TaskCompletionSource _held = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _released = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task _handlerMayEnd = Task.CompletedTask;
+    private int _heldCalls;
 
     public HttpsMemoryTests()
     {
@@ -130,6 +133,23 @@ public sealed class HttpsMemoryTests : IDisposable
 
         await AssertClosesAsync(silent);
         Assert.Single(_log.Lines, static line => line.Contains("silent for the longest", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("1.1")]
+    [InlineData("2.0")]
+    public async Task Idle_connections_are_closed_before_a_blocking_query(string version)
+    {
+        await using HttpTestServer server = await StartAsync(_small);
+        Task<(int Status, string)> watch = SendAsync(Connect(server, version), "/v1/held?index=1");
+        await _held.Task.WaitAsync(Until.Deadline);
+        HttpClient[] lasting = await FillAsync(server, version, Fitting - 1);
+
+        foreach (HttpClient client in lasting[^3..]) Assert.Equal(200, (await SendAsync(client, "/v1/body", Large)).Status);
+        _released.SetResult();
+
+        Assert.Single(_log.Lines, static line => line.Contains("silent for the longest", StringComparison.Ordinal));
+        Assert.Equal((200, "call 1"), await watch);
     }
 
     [Fact]
@@ -251,6 +271,7 @@ public sealed class HttpsMemoryTests : IDisposable
         routes =>
         {
             routes.Add("/v1/body", "GET,PUT", HandleAsync);
+            routes.Add("/v1/held", "GET", HoldAsync);
             routes.Add("/v1/text", "GET", static exchange =>
             {
                 exchange.Text(200, exchange.Query.Get("index") + s_largeText);
@@ -265,6 +286,15 @@ public sealed class HttpsMemoryTests : IDisposable
         int length = (await exchange.ReadRawBodyAsync(BodyLimit.Definition)).Length;
         await _handlerMayEnd;
         exchange.Text(200, $"{length}");
+    }
+
+    /// <summary>Numbers its calls, because a client may repeat a read whose connection was closed.</summary>
+    private async ValueTask HoldAsync(HttpExchange exchange)
+    {
+        int call = Interlocked.Increment(ref _heldCalls);
+        _held.TrySetResult();
+        await _released.Task;
+        exchange.Text(200, $"call {call}");
     }
 
     private HttpClient Connect(HttpTestServer server, string version)

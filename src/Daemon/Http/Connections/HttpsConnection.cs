@@ -52,6 +52,7 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
     private Stream? _output;
     private TlsConnectionLimiter.Permit? _permit;
     private Task _receiving = Task.CompletedTask;
+    private int _kestrelRequests;
 
     public HttpsConnection(Socket socket)
         : base(socket)
@@ -71,6 +72,12 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
 
     /// <summary>Whether the <see cref="TlsConnectionLimiter"/> allows only one request, which Kestrel serves.</summary>
     public bool IsTemporary => _permit is { IsTemporary: true };
+
+    /// <summary>Null unless the connection is being served without Kestrel.</summary>
+    public DirectSession? Session { private get; set; }
+
+    /// <summary>Whether no request is in progress. A blocking query or a stream is, however long it has been silent.</summary>
+    public bool IsIdle => Session?.IsIdle ?? Volatile.Read(ref _kestrelRequests) == 0;
 
     public override CancellationToken ConnectionClosed { get; set; }
 
@@ -123,12 +130,17 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
         return null;
     }
 
-    /// <summary>Announces the close before the response, so that the client does not send its next request into it.</summary>
-    public void CloseAfterRequest()
+    /// <summary>Counts a request that Kestrel serves, until <see cref="EndRequest"/>.</summary>
+    public void BeginRequest()
     {
+        Interlocked.Increment(ref _kestrelRequests);
+        if (!IsTemporary) return;
         _deadline.CancelAfter(Timeout.InfiniteTimeSpan);
+        // The close is announced before the response, so that the client does not send its next request into it.
         Features.GetRequiredFeature<IConnectionLifetimeNotificationFeature>().RequestClose();
     }
+
+    public void EndRequest() => Interlocked.Decrement(ref _kestrelRequests);
 
     public override (IRequestSource Source, ResponseWriter Output) OpenDirect(SocketPoller poller)
     {

@@ -10,7 +10,8 @@ namespace Consul.Fast.Daemon.Http;
 /// memory for it. Otherwise it is temporary: it keeps the slot, holds no watch, and is closed after its first request. Leaked connections
 /// therefore never lock out a health check or a session renewal.</para>
 /// <para>Open connections and the KV store can grow later. If they then exceed the memory, the connections that have been silent for the
-/// longest are closed, because those are not sending a write.</para>
+/// longest are closed, because those are not sending a write. Idle ones go first: a lock holder's blocking query is silent too, and its
+/// failure ends the lock.</para>
 /// </remarks>
 #pragma warning disable CA1001 // A SemaphoreSlim without a wait handle needs no disposal.
 internal sealed class TlsConnectionLimiter(HttpApplication application, ILogger logger, TimeProvider time)
@@ -59,29 +60,35 @@ internal sealed class TlsConnectionLimiter(HttpApplication application, ILogger 
         for (bool isNeeded = true; isNeeded;)
         {
             await Task.Delay(CheckInterval, _time);
-            EvictExcess();
+            EvictExcess(uploading: null);
             lock (_gate) isNeeded = _isChecking = _memory.MayBecomeOverdrawn;
         }
     }
 
-    private void EvictExcess()
+    /// <param name="uploading">A connection that looks idle, because its request has not been parsed yet.</param>
+    private void EvictExcess(Permit? uploading)
     {
-        while (TakeExcess() is { } connection)
+        while (TakeExcess(uploading) is { } connection)
         {
             if (_evictionLog.ShouldLog()) HttpLog.EvictingTlsConnections(_logger);
             connection.Abort();
         }
     }
 
-    private HttpsConnection? TakeExcess()
+    private HttpsConnection? TakeExcess(Permit? uploading)
     {
         lock (_gate)
         {
             // The slots' memory is rarely all in use, so a few uploads close no connection.
             long tlsBytesMax = _memory.Budget.TlsConnectionBytes + (_memory.Budget.TlsHandshakeBytes / 6);
-            return _tlsBytes > tlsBytesMax || _memory.IsOverdrawn ? _lasting.MinBy(static each => each.LastInput)?.Uncount() : null;
+            if (_tlsBytes <= tlsBytesMax && !_memory.IsOverdrawn) return null;
+            return FindQuietest(_lasting, uploading)?.Uncount();
         }
     }
+
+    private static Permit? FindQuietest(HashSet<Permit> permits, Permit? uploading) =>
+        permits.Where(each => each.IsIdle && each != uploading).MinBy(static each => each.LastInput)
+        ?? permits.MinBy(static each => each.LastInput);
 
     /// <summary>One connection's slot, or its part of the memory.</summary>
     internal sealed class Permit(TlsConnectionLimiter limiter, HttpsConnection connection)
@@ -92,6 +99,8 @@ internal sealed class TlsConnectionLimiter(HttpApplication application, ILogger 
         private bool _hasLargeOutput;
 
         public bool IsTemporary => _heapBytes == 0;
+
+        public bool IsIdle => connection.IsIdle;
 
         /// <summary>The timestamp of the last bytes from the client.</summary>
         public long LastInput { get; private set; } = limiter._time.GetTimestamp();
@@ -110,7 +119,7 @@ internal sealed class TlsConnectionLimiter(HttpApplication application, ILogger 
             LastInput = limiter._time.GetTimestamp();
             if (!isLarge || _hasLargeInput) return;
             _hasLargeInput = true;
-            if (TryGrow(LargeInputBytes, usedMax: long.MaxValue)) limiter.EvictExcess();
+            if (TryGrow(LargeInputBytes, usedMax: long.MaxValue)) limiter.EvictExcess(uploading: this);
         }
 
         /// <summary>Returns whether the connection may send large records, which it then may until it is closed.</summary>

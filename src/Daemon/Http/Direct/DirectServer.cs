@@ -112,6 +112,7 @@ internal sealed class DirectServer(
             if (_isStopping) return null;
             var session = new DirectSession(connection, connection.Poller ?? PickPoller()!, application, headMax);
             _sessions.Add(session);
+            if (connection is HttpsConnection https) https.Session = session;
             return session;
         }
     }
@@ -119,6 +120,7 @@ internal sealed class DirectServer(
     private void Remove(DirectSession session)
     {
         session.Release();
+        if (session.Connection is HttpsConnection https) https.Session = null;
         lock (_sessions)
         {
             _sessions.Remove(session);

@@ -52,6 +52,9 @@ internal sealed class DirectSession
 
     public ResponseWriter Output => _output;
 
+    /// <summary>Whether the session waits for a request.</summary>
+    public bool IsIdle => _isIdle;
+
     /// <summary>The received bytes of requests that have no response yet.</summary>
     public ReadOnlyMemory<byte> Unread => _input.Unread;
 

@@ -7,14 +7,16 @@ namespace Consul.Fast.Daemon.Http;
 internal sealed partial class HttpExchange
 {
     private WatchLimiter _watches = null!;
-    private HttpsConnection? _temporaryConnection;
     private WatchLimiter.Permit _watchPermit;
+
+    /// <summary>Null unless Kestrel serves this request over HTTPS.</summary>
+    private HttpsConnection? _https;
 
     internal WatchLimiter Watches => _watches;
 
     internal bool IsBlockingQuery => _query.Count > 0 && (_query.Has("index") || _query.Has("hash")) && HttpMethods.IsGet(Method);
 
-    internal bool HasTemporaryConnection => _temporaryConnection is not null;
+    internal bool HasTemporaryConnection => _https is { IsTemporary: true };
 
     /// <summary>
     /// The most that this response may pass to its connection in one step. Kestrel sends HTTP/2 frames from queued work items, so all the

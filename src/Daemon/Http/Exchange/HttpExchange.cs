@@ -170,10 +170,10 @@ internal sealed partial class HttpExchange
             _responseBody = features.Get<IHttpResponseBodyFeature>()!;
             _rejections = features.Get<RejectionWriter>();
             _http1 = features.Get<Http1Reader>();
-            _temporaryConnection = features.Get<HttpsConnection>() is { IsTemporary: true } connection ? connection : null;
+            _https = features.Get<HttpsConnection>();
         }
 
-        _temporaryConnection?.CloseAfterRequest();
+        _https?.BeginRequest();
         _http1?.BeginRequest(_request.Headers);
         if (_rejections is not null) _rejections.IsResponding = true;
         (_options, _watches) = (options, watches);
@@ -198,6 +198,7 @@ internal sealed partial class HttpExchange
         _target = "";
         if (_rejections is not null) _rejections.IsResponding = false;
         _http1?.EndRequest();
+        _https?.EndRequest();
         _aborted?.Dispose();
         _aborted = null;
         ResetResponse();
