@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text;
 using System.Text.Json;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Http;
@@ -63,6 +64,31 @@ public sealed class LargeJsonTests
         Assert.True(memory.Replies.TryRetainResult(2 * MiB));
 
         Assert.Equal(expected, (await server.SendRawAsync(method, "/v1/text")).Status);
+    }
+
+    [Fact]
+    public async Task Watchers_of_one_large_body_count_it_once()
+    {
+        RequestMemory memory = CreateMemory(budgetMiB: 1);
+        await using HttpTestServer server = await HttpTestServer.StartAsync(
+            static routes => routes.Add("/v1/text", "GET", static exchange =>
+            {
+                exchange.Text(200, exchange.Query.Get("index")!.PadRight(200_000, 'w'));
+                return default;
+            }),
+            new HttpOptions { Memory = memory });
+        string body = "1".PadRight(200_000, 'w');
+        Assert.True(memory.Replies.TryRetainResult(2 * MiB));
+
+        // The array is that of a first watcher. Parallel tests can displace it from the recent ones.
+        await Until.True(async () =>
+        {
+            byte[] first = SharedBodies.Get(Encoding.ASCII.GetBytes(body));
+            RawResponse response = await server.GetRawAsync("/v1/text?index=1");
+            GC.KeepAlive(first);
+            return response.Status == 200 && response.Body == body;
+        });
+        Assert.Equal(429, (await server.GetRawAsync("/v1/text?index=2")).Status);
     }
 
     private static RequestMemory CreateMemory(int budgetMiB) => new(new MemoryBudget(5L * budgetMiB * MiB));

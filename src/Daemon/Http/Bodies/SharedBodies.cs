@@ -9,13 +9,22 @@ internal static class SharedBodies
     private static uint s_copies;
 
     /// <summary>Returns a recent array with the same bytes, or else a copy. The caller must not change it.</summary>
-    public static byte[] Get(ReadOnlySpan<byte> body)
+    public static byte[] Get(ReadOnlySpan<byte> body) => Find(body) ?? Add(body);
+
+    /// <summary>Returns a recent array with the same bytes, or null. The caller must not change it.</summary>
+    public static byte[]? Find(ReadOnlySpan<byte> body)
     {
         foreach (WeakReference<byte[]?> recent in s_recent)
         {
             if (recent.TryGetTarget(out byte[]? shared) && body.SequenceEqual(shared)) return shared;
         }
 
+        return null;
+    }
+
+    /// <summary>Returns a copy that later bodies can share.</summary>
+    public static byte[] Add(ReadOnlySpan<byte> body)
+    {
         byte[] copy = body.ToArray();
         s_recent[Interlocked.Increment(ref s_copies) % s_recent.Length].SetTarget(copy);
         return copy;

@@ -263,6 +263,7 @@ internal sealed partial class HttpExchange
         if (_read is not null) MeasureBody();
         if (IsLongRunning && _body.WrittenCount <= GzipBody.SharedMax && Compresses(_body.WrittenCount)) return CompleteSharedGzipAsync();
         if (!_shared.IsEmpty) return CompleteSharedAsync();
+        if (IsLongRunning && _body.WrittenCount is > UncountedBytes and <= GzipBody.SharedMax) return CompleteCrowdedAsync();
         // The buffer has up to twice the size of the body, and stays until the client has read it.
         if (_body.WrittenCount > UncountedBytes && !TryRetain(2L * _body.WrittenCount)) return CompleteAsync();
         if (Compresses(_body.WrittenCount)) return CompleteGzipAsync();
@@ -278,7 +279,9 @@ internal sealed partial class HttpExchange
     /// <summary>Waits for the connection without a copy of the body, because many watchers do so together.</summary>
     private ValueTask CompleteCrowdedAsync()
     {
-        (_shared, _isSharedGzip) = (SharedBodies.Get(_body.WrittenSpan), false);
+        byte[]? shared = SharedBodies.Find(_body.WrittenSpan);
+        if (shared is null && _body.WrittenCount > UncountedBytes && !TryRetain(_body.WrittenCount)) return CompleteAsync();
+        (_shared, _isSharedGzip) = (shared ?? SharedBodies.Add(_body.WrittenSpan), false);
         _body.Clear();
         return CompleteSharedAsync();
     }
