@@ -93,7 +93,6 @@ internal sealed class ServerRoutes : IAsyncDisposable
         Requests.Reload(config.Limits.Requests);
     }
 
-    /// <summary>Fails the RPCs that are waiting for a leader, and the blocking queries that this server serves as a follower.</summary>
     /// <summary>Fails the RPCs that wait for a leader, now and later.</summary>
     public async Task StopHoldingAsync()
     {
@@ -101,6 +100,7 @@ internal sealed class ServerRoutes : IAsyncDisposable
         _route.Changes.Raise();
     }
 
+    /// <summary>Fails the RPCs that are waiting for a leader, and the blocking queries that this server serves as a follower.</summary>
     public async ValueTask DisposeAsync()
     {
         await StopHoldingAsync();
