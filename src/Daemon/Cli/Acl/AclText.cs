@@ -23,7 +23,11 @@ internal sealed partial class AclText(bool meta)
         return fields.Finish() is { } error ? throw new UnexpectedShapeException(error) : value;
     }
 
-    public string Token(JsonElement element) => Token(element, isListed: false);
+    public string Token(JsonElement element)
+    {
+        AddToken(element, isListed: false);
+        return _text.ToString();
+    }
 
     public string Tokens(JsonElement list)
     {
@@ -31,7 +35,7 @@ internal sealed partial class AclText(bool meta)
         foreach (JsonElement element in list.Items())
         {
             _text.Append(separator);
-            Token(element, isListed: true);
+            AddToken(element, isListed: true);
             separator = "\n";
         }
 
@@ -101,7 +105,7 @@ internal sealed partial class AclText(bool meta)
         return _text.ToString().TrimEnd();
     }
 
-    private string Token(JsonElement element, bool isListed)
+    private void AddToken(JsonElement element, bool isListed)
     {
         AclToken token = Read(element, RecordInput.AclToken);
         Line("AccessorID:       ", token.AccessorId);
@@ -119,7 +123,6 @@ internal sealed partial class AclText(bool meta)
         AddTemplatedPolicies(token.TemplatedPolicies, "");
         if (token.Rules.Length > 0) _text.Append("Rules:\n").Append(token.Rules).Append('\n');
         if (element.Text("ResolvedByAgent").Length > 0) AddExpansion(element);
-        return _text.ToString();
     }
 
     private void AddExpansion(JsonElement token)

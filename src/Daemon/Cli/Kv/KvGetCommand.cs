@@ -72,14 +72,13 @@ internal sealed class KvGetCommand : KvCommand
             return context.Fail($"Error querying Consul agent: {error}");
         }
 
-        foreach (string name in names) WriteKey(name, "\n", context);
+        context.RawOut.Write(Encoding.UTF8.GetBytes(string.Concat(names.Select(name => FormatKey(name, context) + "\n"))));
         if (names.Length == 0) AclHint.Write(context, reply, "key:read");
         return ExitCode.Success;
     }
 
     /// <summary>Escapes the key only on a terminal, because scripts pass key names on to other commands.</summary>
-    private static void WriteKey(string key, string suffix, CommandContext context) =>
-        context.RawOut.Write(Encoding.UTF8.GetBytes((context.IsOutputTerminal ? TerminalText.Escape(key) : key) + suffix));
+    private static string FormatKey(string key, CommandContext context) => context.IsOutputTerminal ? TerminalText.Escape(key) : key;
 
     private int WritePairs(Reply reply, string key, CommandContext context)
     {
@@ -95,13 +94,16 @@ internal sealed class KvGetCommand : KvCommand
 
     private void WritePairs(KvPair[] pairs, CommandContext context)
     {
+        using var output = new MemoryStream();
         for (int i = 0; i < pairs.Length; i++)
         {
             KvPair pair = pairs[i];
-            if (_detailed.Value) context.Out.Write((i > 0 ? "\n" : "") + pair.DetailHead());
-            else if (_recurse.Value) WriteKey(pair.Key, ":", context);
-            context.RawOut.Write(pair.Shown(_base64.Value));
-            context.Out.Write('\n');
+            if (_detailed.Value) output.Write(Encoding.UTF8.GetBytes((i > 0 ? "\n" : "") + pair.DetailHead()));
+            else if (_recurse.Value) output.Write(Encoding.UTF8.GetBytes(FormatKey(pair.Key, context) + ":"));
+            output.Write(pair.Shown(_base64.Value));
+            output.WriteByte((byte)'\n');
         }
+
+        output.WriteTo(context.RawOut);
     }
 }
