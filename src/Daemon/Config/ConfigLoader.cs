@@ -101,8 +101,7 @@ internal static class ConfigLoader
 
         var builder = new ConfigBuilder(merged, devMode, environment) { MayImport = input.MayImport && !input.DefinitionsOnly };
         AgentConfig config = builder.Build(input.DefinitionsOnly);
-        string? unreadFile = skipped.Find(paths.Contains) is { } named
-            ? $"file {named} has unknown extension; rename it to end in .hcl or .json, or set -config-format" : null;
+        string? unreadFile = FindUnreadFile(skipped.Where(paths.Contains), config.ApiVersion);
         if (unreadFile is not null && config.ApiVersion.RejectsUnknownConfigFormat) throw new ConfigException(unreadFile);
         warnings.AddRange(builder.Warnings);
         if (variables.IsHelmImage && !input.DefinitionsOnly && merged["api_version"] is null && config.ApiVersion != ApiVersion.V121)
@@ -170,6 +169,13 @@ internal static class ConfigLoader
         .. SecretReferences.Remove(merged, () => SettingOrigins.Trace(merged, layers, environment)),
         .. new MissingProtections(merged, layers).FindForgottenAclSwitch(),
     ];
+
+    /// <summary>An empty file, such as <c>/dev/null</c> in place of an optional one, has no setting that could be missed.</summary>
+    /// <param name="skipped">The skipped files that the operator has named.</param>
+    private static string? FindUnreadFile(IEnumerable<string> skipped, ApiVersion version) =>
+        skipped.Where(file => version.RejectsUnknownConfigFormat || new FileInfo(file) is not { Exists: true, Length: 0 })
+            .Select(static file => $"file {file} has unknown extension; rename it to end in .hcl or .json, or set -config-format")
+            .FirstOrDefault();
 
     private static IEnumerable<string> FindOtherSecretVariables(List<ConfigLayer> layers, ConfigEnvironment environment)
     {

@@ -40,6 +40,13 @@ public sealed class PrecedenceTests : IDisposable
     }
 
     [Fact]
+    public void Empty_placeholder_does_not_prevent_the_start()
+    {
+        Write("empty", "");
+        Assert.Null(Load($"-config-file={_folder}/empty", "-config-file=/dev/null").Config.StartError);
+    }
+
+    [Fact]
     public void Flags_override_the_environment_which_overrides_files()
     {
         Write("a.hcl", "datacenter = \"file\"\ndomain = \"file\"\nlog_level = \"TRACE\"\nports { http = 1 }\nperformance { raft_multiplier = 2 }");
