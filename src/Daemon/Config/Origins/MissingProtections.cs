@@ -38,10 +38,16 @@ internal sealed partial class MissingProtections(ConfigObject merged, List<Confi
     /// <param name="config">Its <see cref="AgentConfig.IgnoredSources"/> must be complete.</param>
     public string? FindError(AgentConfig config, IReadOnlyDictionary<string, string> variables) => config.AutoConfig.Enabled ? null
         : variables.Keys.Where(name => config.IgnoredSources.Contains(EnvironmentSource.Describe(name))).Order(StringComparer.Ordinal)
+            .Where(name => config.Acl.Enabled || !IsSwitchedOffByScript(name, variables))
             .Select(name => FindVariableError(name, SettingText.Unwrap(variables[name]), config))
             .Append(FindAclSwitchError(config)).FirstOrDefault(static error => error is not null);
 
     private static object? Get(ConfigObject source, string key) => source.At(SchemaNode.Root.PathTo(key));
+
+    /// <summary>A start script that has its own switch for ACLs leaves its other ACL variables unused while that is off.</summary>
+    private static bool IsSwitchedOffByScript(string variable, IReadOnlyDictionary<string, string> variables) =>
+        variable.StartsWith("CONSUL_ACL_", StringComparison.Ordinal)
+        && FlagParsers.MeansFalse(SettingText.Unwrap(variables.GetValueOrDefault("CONSUL_ACL_ENABLED", "")));
 
     private static bool HasManagementToken(ConfigObject source) =>
         (Get(source, "acl.tokens.master") ?? Get(source, "acl_master_token")) is string { Length: > 0 };
