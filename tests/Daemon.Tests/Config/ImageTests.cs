@@ -235,16 +235,19 @@ public sealed class ImageTests : IDisposable
     }
 
     [Fact]
-    public void Cycle_of_links_is_an_error()
+    public void Cycle_of_links_is_an_error_only_in_a_configuration_file()
     {
+        File.CreateSymbolicLink(Path.Combine(_directory, "config"), "config");
+        Assert.Null(Load().Config.StartError);
+
         string link = File.CreateSymbolicLink(Path.Combine(_directory, "a.json"), "a.json").FullName;
         Write("named.json", "{}");
         var files = new ImageFiles(new ImageVariables(_setup.Variables) { IsRunAsConsul = true }, []);
 
         string expected = $"open {link}: too many levels of symbolic links";
         Assert.Contains(expected, Assert.Throws<ConfigException>(() => Load()).Message, StringComparison.Ordinal);
-        // A warning would skip the check of the omitted files.
-        Assert.Throws<ConfigException>(() => files.Read([$"{_directory}/named.json"], "", Assert.Fail));
+        files.Read([$"{_directory}/named.json"], "", Assert.Fail);
+        Assert.Equal([link], files.Omitted);
         Assert.False(ContainerVolumes.Contain(link));
     }
 

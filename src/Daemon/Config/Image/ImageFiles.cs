@@ -36,7 +36,7 @@ internal sealed class ImageFiles(ImageVariables variables, List<string> warnings
         return layers;
     }
 
-    /// <exception cref="ConfigException">The links form a cycle, or one cannot be read.</exception>
+    /// <summary>Returns a path for comparisons. A link that leads nowhere is an error only if the agent opens it.</summary>
     public static string ResolveLinks(string path)
     {
         try
@@ -45,7 +45,7 @@ internal sealed class ImageFiles(ImageVariables variables, List<string> warnings
         }
         catch (Exception ex) when (GoErrors.IsFileError(ex))
         {
-            throw new ConfigException($"config: Open failed on {path}. {GoErrors.File("open", path, ex)}", ex);
+            return Path.GetFullPath(path);
         }
     }
 
