@@ -70,6 +70,13 @@ public sealed class RulesReviewTests(AclFixture fixture) : IClassFixture<AclFixt
     }
 
     [Fact]
+    public void Old_syntax_may_deny_acl_because_it_never_grants_it()
+    {
+        Assert.Null(RulesReview.Run("""acl = "deny" """, AccessRules.OldSyntax, isStored: false).Error);
+        Assert.False(Authorizer.AllowAll.MayRead(AccessResource.Acl));
+    }
+
+    [Fact]
     public void Warnings_are_bounded_in_number_and_length()
     {
         IReadOnlyList<string> warnings = Review(string.Concat(Enumerable.Repeat($"{new string('x', 5000)} = 1\n", 50))).Warnings;

@@ -18,8 +18,11 @@ internal sealed class RulesDecoder(bool old, RulesReview? review = null)
     private static readonly string[] s_fields = ["policy"];
     private static readonly string[] s_serviceFields = ["policy", "intentions"];
 
-    /// <summary>Resources of newer Consul versions. No operation here needs them, so a rule that denies them leaves nothing open.</summary>
-    private static readonly string[] s_unusedResources = ["identity", "identity_prefix"];
+    /// <summary>
+    /// An ignored rule that denies these leaves nothing open. No operation needs the identities of newer Consul versions, and the old
+    /// syntax, which lacks <c>acl</c>, always denies it.
+    /// </summary>
+    private static readonly string[] s_unusedResources = ["acl", "identity", "identity_prefix"];
 
     /// <exception cref="RulesException">A level or the shape of a value is wrong.</exception>
     public AccessRules Decode(IReadOnlyList<RuleItem> items)
