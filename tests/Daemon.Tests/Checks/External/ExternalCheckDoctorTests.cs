@@ -46,6 +46,19 @@ public sealed class ExternalCheckDoctorTests
     }
 
     [Theory]
+    [InlineData("passing", false)]
+    [InlineData("critical", true)]
+    public async Task Renamed_consul_esm_is_recognized_by_its_check(string status, bool isLeftover)
+    {
+        string renamed = $$"""
+            {"Node":"s1","Services":[{"ID":"monitor:1","Service":"monitor"}],"Checks":[{"CheckID":"serfHealth","Status":"passing"},
+            {"CheckID":"monitor:1:agent-ttl","Name":"Consul External Service Monitor Alive","ServiceID":"monitor:1","Status":"{{status}}"}]}
+            """;
+        CliRun run = await RunAsync([Pinged, renamed], "", 404);
+        Assert.Equal((isLeftover, isLeftover ? 2 : 0), (run.Out.Contains("consul-esm has left", StringComparison.Ordinal), run.Exit));
+    }
+
+    [Theory]
     [InlineData("", "zone", "no agent runs the check \"port\" on db")]
     [InlineData("", "external-node", "there is no result yet for the check \"port\" on db")]
     [InlineData("Not run: it is a script", "external-node", "the status never changes for the check \"port\" on db, because it is a script")]

@@ -12,6 +12,9 @@ namespace Consul.Fast.Daemon.Cli.Doctor;
 /// <summary>One entry of <c>/v1/internal/ui/nodes</c>.</summary>
 internal sealed class CatalogNode
 {
+    /// <summary>Identifies consul-esm if its setting <c>consul_service</c> has renamed its service.</summary>
+    private const string EsmCheckName = "Consul External Service Monitor Alive";
+
     private readonly SortedMap<string> _meta;
 
     public CatalogNode(JsonElement item)
@@ -32,7 +35,7 @@ internal sealed class CatalogNode
     public bool HasAgent => Checks.Any(static check => check.IsOfAgent);
 
     /// <summary>Whether the node has an instance of consul-esm whose checks all pass.</summary>
-    public bool RunsEsm => Instances.Any(instance => instance.Service == ExternalDefinition.EsmService
+    public bool RunsEsm => Instances.Any(instance => IsEsm(instance)
         && Checks.All(check => check.IsPassing || (check.ServiceId.Length > 0 && check.ServiceId != instance.Id)));
 
     public CatalogCheck[] Checks { get; }
@@ -45,6 +48,9 @@ internal sealed class CatalogNode
         SortedMap<string>.Create(item.Members(name).Select(static pair => KeyValuePair.Create(pair.Name, pair.Value.Text())));
 
     public bool Matches(SortedMap<string> pairs) => pairs.All(pair => _meta.TryGetValue(pair.Key, out string value) && value == pair.Value);
+
+    private bool IsEsm(CatalogInstance instance) => instance.Service == ExternalDefinition.EsmService
+        || Checks.Any(check => check.Name == EsmCheckName && check.ServiceId == instance.Id);
 
     /// <param name="critical">The node's critical checks by service ID, which is empty for the checks of the node itself.</param>
     private CatalogInstance ReadInstance(JsonElement service, ILookup<string, CatalogCheck> critical)
