@@ -14,12 +14,12 @@ internal static class DataDirectory
     private const UnixFileMode Mode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute
         | UnixFileMode.GroupRead | UnixFileMode.GroupExecute | UnixFileMode.OtherRead | UnixFileMode.OtherExecute;
 
-    /// <summary>Rejects a server's directory that has no Raft data, if the image's volume hides the place where that data may be.</summary>
+    /// <summary>Rejects a directory that no agent has used, if the image's volume hides the place where the agent's data may be.</summary>
     /// <exception cref="ConfigException">The message has the remedy.</exception>
     public static void CheckVolume(string path)
     {
-        if (Path.Exists(DataLayout.StandardDirectory(path)) || Path.Exists(DataLayout.ImportedDirectory(path))) return;
-        if (ContainerVolumes.FindCoveredVolume(path) is not var (anonymous, covered)) return;
+        string[] traces = [Path.Combine(path, "serf"), DataLayout.StandardDirectory(path), DataLayout.ImportedDirectory(path)];
+        if (traces.Any(Path.Exists) || ContainerVolumes.FindCoveredVolume(path) is not var (anonymous, covered)) return;
         throw new ConfigException(
             $"data_dir \"{path}\" is empty, and is on an anonymous volume that hides a directory of the mount at {covered}. "
             + $"Mount that directory at {anonymous} too, or move the mount to another path and set data_dir to the directory there");

@@ -34,8 +34,8 @@ internal static class StartupChecks
         if (InitialTokenRules.Check(config.Acl) is { } error) throw new ConfigException(error);
         // Load the certificates early: like Consul, the agent reports unusable certificates before other errors.
         _ = AgentTls.Load(config, NullLogger.Instance);
-        if (!config.Server.Enabled) return;
         if (ServerStorage.IsOnDisk(config)) DataDirectory.CheckVolume(config.Node.DataDir);
+        if (!config.Server.Enabled) return;
         ServerStorage.CheckOwner(config);
         LastSeenFile.Check(config, TimeProvider.System);
     }
