@@ -60,6 +60,26 @@ public sealed class BulkTests(Stage stage, GuardedStage guarded) : IClassFixture
     }
 
     [BrowserFact]
+    public async Task Import_of_many_separate_keys_queues_few_requests()
+    {
+        await using Tab tab = await stage.OpenAsync("dc1/kv/");
+        await tab.Run("""
+            {
+                const send = fetch;
+                let open = window.mostOpen = 0;
+                window.fetch = (url, options) => {
+                    window.mostOpen = Math.max(window.mostOpen, ++open);
+                    return send(url, options).finally(() => open--);
+                };
+            }
+            """);
+        await tab.ImportAsync(JsonSerializer.Serialize(Enumerable.Range(0, 200).Select(static n => new { key = $"lone{n}", value = "" })));
+        await tab.Sees("200 keys would be created");
+        Assert.InRange(await tab.EvaluateAsync<int>("mostOpen"), 32, 50);
+        await tab.Click("Cancel");
+    }
+
+    [BrowserFact]
     public async Task Missing_permission_deletes_nothing_and_an_import_counts_what_it_wrote()
     {
         await guarded.Agent.FillAsync("mixed/open/", 100, GuardedStage.Master);

@@ -57,8 +57,15 @@ export async function read(dc, key, signal) {
 /** Reads all entries under a prefix, with their values. */
 export const readTree = async (dc, prefix, signal) => await transact(dc, [{ Verb: 'get-tree', Key: prefix }], signal) ?? [];
 
+/** Reads a few names at a time, because a request's timeout also runs while the browser queues it. */
+export async function readEach(names, readOne) {
+  const batchSize = 32, results = [];
+  for (let at = 0; at < names.length; at += batchSize) results.push(...await Promise.all(names.slice(at, at + batchSize).map(readOne)));
+  return results;
+}
+
 /** Reads the entries for the names of keys and folders, each entry once. A folder expands to all keys under it. */
 export async function readAll(dc, names) {
-  const parts = await Promise.all(names.map(async name => name.endsWith('/') ? readTree(dc, name) : [await read(dc, name)]));
+  const parts = await readEach(names, async name => name.endsWith('/') ? readTree(dc, name) : [await read(dc, name)]);
   return [...new Map(parts.flat().filter(Boolean).map(entry => [entry.Key, entry])).values()];
 }

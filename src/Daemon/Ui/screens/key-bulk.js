@@ -3,7 +3,7 @@ import { h } from '../core/view.js';
 import { changed } from '../core/changes.js';
 import { parse, stringify } from '../core/json.js';
 import { apply, holds, mostTogether, removeAll, report } from '../core/key-writes.js';
-import { addressable, readAll, readTree } from '../core/store.js';
+import { addressable, readAll, readEach, readTree } from '../core/store.js';
 import { list, many } from '../core/words.js';
 import { confirm, openDialog } from '../parts/dialog.js';
 import { save as download } from '../parts/text-facts.js';
@@ -59,7 +59,8 @@ function parseExport(text) {
 export async function importKeys(dc, file) {
   const wanted = parseExport(await file.text());
   if (!wanted) return changed(`${file.name} is not a KV export. It must be a JSON array of objects with a "key", a "value" in Base64, and optionally numeric "flags".`);
-  const known = new Map((await Promise.all([...new Set(wanted.map(({ Key }) => Key.slice(0, Key.indexOf('/') + 1) || Key))].map(prefix => readTree(dc, prefix)))).flat().map(entry => [entry.Key, entry]));
+  const prefixes = [...new Set(wanted.map(({ Key }) => Key.slice(0, Key.indexOf('/') + 1) || Key))];
+  const known = new Map((await readEach(prefixes, prefix => readTree(dc, prefix))).flat().map(entry => [entry.Key, entry]));
   const fresh = wanted.filter(({ Key }) => !known.has(Key));
   // An export has no TTLs, so a TTL alone is no difference.
   const other = wanted.filter(entry => known.has(entry.Key) && !holds({ ...known.get(entry.Key), TTL: undefined }, entry));
