@@ -223,6 +223,7 @@ internal static class KnownMetrics
         new(Sample, "serf.queue.Query", "Queries queued for broadcast"),
         new(Sample, "serf.snapshot.appendLine", "Milliseconds to append a batch of lines to the Serf snapshot"),
         new(Sample, "serf.snapshot.compact", "Milliseconds to rewrite the Serf snapshot"),
+        new(Gauge, "server.cpu.limit", "The cores that the server may use, or its CPU quota if that is lower", ServerOnly: true),
         new(Gauge, "server.disk.free_bytes", "Bytes available on the file system of the data directory", ServerOnly: true),
         new(Gauge, "server.disk.size_bytes", "Size in bytes of the file system of the data directory", ServerOnly: true),
         new(Gauge, "server.isLeader", "1 if this server is the leader, otherwise 0", ServerOnly: true),
