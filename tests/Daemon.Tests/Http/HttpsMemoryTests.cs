@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
@@ -150,6 +151,22 @@ public sealed class HttpsMemoryTests : IDisposable
 
         Assert.Single(_log.Lines, static line => line.Contains("silent for the longest", StringComparison.Ordinal));
         Assert.Equal((200, "call 1"), await watch);
+    }
+
+    [Fact]
+    public async Task Evicted_http2_connection_sends_goaway_and_accepts_input_until_a_deadline()
+    {
+        await using HttpTestServer server = await StartAsync(_small);
+        await using SslStream idle = await OpenAsync(server, "2.0");
+        await RawHttp2.SendAsync(idle, new(":method", "GET"), new(":scheme", "https"), new(":authority", "test"), new(":path", "/v1/body"));
+        HttpClient[] lasting = await FillAsync(server, "2.0", Fitting - 1);
+        long start = Stopwatch.GetTimestamp();
+
+        foreach (HttpClient client in lasting[^3..]) Assert.Equal(200, (await SendAsync(client, "/v1/body", Large)).Status);
+
+        Assert.True(await RawHttp2.EndsWithGoAwayAsync(idle));
+        await Until.True(async () => await Record.ExceptionAsync(() => idle.WriteAsync(new byte[100]).AsTask()) is IOException);
+        Assert.True(Stopwatch.GetElapsedTime(start) > TimeSpan.FromSeconds(1.5));
     }
 
     [Fact]

@@ -6,7 +6,7 @@ namespace Consul.Fast.Daemon.Tests.Http;
 /// <summary>A minimal HTTP/2 client, for requests that <see cref="HttpClient"/> cannot send.</summary>
 internal static class RawHttp2
 {
-    private const byte Data = 0, Headers = 1, Reset = 3, Settings = 4;
+    private const byte Data = 0, Headers = 1, Reset = 3, Settings = 4, GoAway = 7;
     private const byte EndStream = 1, EndHeaders = 4;
 
     /// <summary>The preface and empty settings.</summary>
@@ -32,5 +32,13 @@ internal static class RawHttp2
         }
 
         return body;
+    }
+
+    /// <summary>Reads until the server ends its output, and returns whether it has announced that.</summary>
+    public static async Task<bool> EndsWithGoAwayAsync(Stream connection)
+    {
+        using var rest = new MemoryStream();
+        await connection.CopyToAsync(rest).WaitAsync(Until.Deadline);
+        return rest.ToArray() is [.., 0, 0, 8, GoAway, 0, 0, 0, 0, 0, _, _, _, _, 0, 0, 0, 0];
     }
 }

@@ -36,6 +36,9 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
     /// <summary>How long a temporary connection may keep other connections waiting without sending a request.</summary>
     private static readonly TimeSpan TemporaryIdleLimit = TimeSpan.FromSeconds(2);
 
+    /// <summary>How long an evicted HTTP/2 connection may take to close. Its memory is no longer counted, so this is short.</summary>
+    private static readonly TimeSpan EvictionLimit = TimeSpan.FromSeconds(2);
+
     private static readonly PinnedBlockPool s_records = new(RecordBytes, retainedMax: 256);
 
     private static readonly PipeOptions s_input = new(
@@ -53,6 +56,10 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
     private TlsConnectionLimiter.Permit? _permit;
     private Task _receiving = Task.CompletedTask;
     private int _kestrelRequests;
+    private volatile bool _isGoingAway;
+
+    /// <summary>Null until Kestrel serves a request.</summary>
+    private IConnectionLifetimeNotificationFeature? _lifetime;
 
     public HttpsConnection(Socket socket)
         : base(socket)
@@ -134,13 +141,30 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
     public void BeginRequest()
     {
         Interlocked.Increment(ref _kestrelRequests);
+        _lifetime ??= Features.GetRequiredFeature<IConnectionLifetimeNotificationFeature>();
         if (!IsTemporary) return;
         _deadline.CancelAfter(Timeout.InfiniteTimeSpan);
         // The close is announced before the response, so that the client does not send its next request into it.
-        Features.GetRequiredFeature<IConnectionLifetimeNotificationFeature>().RequestClose();
+        _lifetime.RequestClose();
     }
 
     public void EndRequest() => Interlocked.Decrement(ref _kestrelRequests);
+
+    /// <summary>
+    /// Closes the connection for its memory. An idle HTTP/2 connection first sends GOAWAY, from which its client learns that it may repeat
+    /// a request that was on its way.
+    /// </summary>
+    public async Task EvictAsync()
+    {
+        if (IsHttp2 && IsIdle && _lifetime is { } lifetime)
+        {
+            _isGoingAway = true;
+            lifetime.RequestClose();
+            await Task.Delay(EvictionLimit, _closed.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        Abort();
+    }
 
     public override (IRequestSource Source, ResponseWriter Output) OpenDirect(SocketPoller poller)
     {
@@ -163,6 +187,7 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
         Leave();
         await _input.Reader.CompleteAsync();
         if (_stream is not null) await SendCloseNotifyAsync(_stream);
+        if (_isGoingAway) await _receiving;
         Abort();
         await _receiving;
         if (_stream is not null) await _stream.DisposeAsync();
@@ -227,6 +252,9 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
                 FlushResult flushed = await input.FlushAsync();
                 if (flushed.IsCompleted || flushed.IsCanceled) break;
             }
+
+            // Input to a closed socket resets the connection, which can fail the client's request before it has read the GOAWAY.
+            if (_isGoingAway) await stream.CopyToAsync(Stream.Null, PinnedBlockPool.SmallBlock);
         }
         catch (Exception ex) when (CloseReason.IsLoss(ex))
         {

@@ -71,7 +71,7 @@ internal sealed class TlsConnectionLimiter(HttpApplication application, ILogger 
         while (TakeExcess(uploading) is { } connection)
         {
             if (_evictionLog.ShouldLog()) HttpLog.EvictingTlsConnections(_logger);
-            connection.Abort();
+            _ = connection.EvictAsync();
         }
     }
 
