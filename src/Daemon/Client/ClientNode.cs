@@ -47,7 +47,7 @@ internal sealed class ClientNode : IAgentRole
         var settings = new RpcPoolSettings { Datacenter = config.Node.Datacenter, Yamux = PoolYamux, Replies = replies };
         _pool = new RpcPool(dialer, settings, timers, loggers.CreateLogger("agent.client.rpc"));
         _limiter = new RpcLimiter(new RateLimiter(config.Limits.RpcRate, config.Limits.RpcMaxBurst, time), metrics);
-        _writeIds = new WriteIdSupport(_outdated, config.Node.Datacenter);
+        _writeIds = new WriteIdSupport(_outdated, config.Node.Datacenter, time);
         ILogger logger = loggers.CreateLogger("agent.client");
         Finder = new ServerFinder(Servers, config.Node.Datacenter, logger);
         _caller = new ServerCaller(_pool, Servers, _limiter, config.Server.RpcHoldTimeout, timers, time, () => HasOutdatedServers)

@@ -6,14 +6,19 @@ using Consul.Fast.Storage.Commands;
 namespace Consul.Fast.Daemon.Client;
 
 /// <summary>Tracks, from the servers' tags, whether the local datacenter applies a write with an ID at most once. Thread safe.</summary>
-internal sealed class WriteIdSupport(OutdatedServers outdated, string datacenter)
+internal sealed class WriteIdSupport(OutdatedServers outdated, string datacenter, TimeProvider time)
 {
+    /// <summary>The IDs for which a leader had no more memory have expired after this time.</summary>
+    private static readonly TimeSpan DeclineDuration = TimeSpan.FromMinutes(1);
+
     private readonly Lock _gate = new();
 
     /// <summary>The live servers whose cluster has the required state level, with the primary datacenter that each names.</summary>
     private readonly Dictionary<string, string> _announcers = new(StringComparer.Ordinal);
     private volatile bool _isAnnounced;
-    private volatile bool _isDeclined;
+
+    /// <summary>The timestamp until which writes get no ID, or zero.</summary>
+    private long _declinedUntil;
 
     /// <summary>How the servers redirect writes; null unless they agree on the primary datacenter.</summary>
     private volatile PrimaryRouting? _routing;
@@ -21,13 +26,17 @@ internal sealed class WriteIdSupport(OutdatedServers outdated, string datacenter
     /// <summary>Whether no live server would drop the ID from a write that it forwards.</summary>
     public bool IsForwarded => outdated.AllAccept(WriteId.Level, datacenter);
 
+    private bool IsDeclined => Volatile.Read(ref _declinedUntil) is not 0 and long until && time.GetTimestamp() < until;
+
     /// <summary>Returns whether this agent adds an ID to a write.</summary>
-    public bool NeedsId(IIdentifiedWrite write) => write.WriteId is null && !_isDeclined && Covers(write);
+    public bool NeedsId(IIdentifiedWrite write) => write.WriteId is null && !IsDeclined && Covers(write);
 
     /// <summary>Records whether the leader that applied a write accepts further IDs.</summary>
     public void OnWritten(IIdentifiedWrite write, WriteNotices notices)
     {
-        if (IsLocal(write.Datacenter)) _isDeclined = notices.DeclinesIds;
+        if (!IsLocal(write.Datacenter)) return;
+        long until = notices.DeclinesIds ? time.GetTimestamp() + (long)(DeclineDuration.TotalSeconds * time.TimestampFrequency) : 0;
+        Volatile.Write(ref _declinedUntil, until);
     }
 
     /// <summary>Returns whether the servers are known to honor an ID on a write.</summary>

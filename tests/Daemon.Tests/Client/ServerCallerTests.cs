@@ -226,7 +226,7 @@ public sealed class ServerCallerTests : AsyncDisposableTest
         await using var server = new ScriptedServer("a", call => call < 4 ? RpcResult<string>.Fail(error) : "x");
         _servers.Add(server.Address);
         var outdated = new OutdatedServers();
-        var ids = new WriteIdSupport(outdated, "dc1");
+        var ids = new WriteIdSupport(outdated, "dc1", TimeProvider.System);
         ServerCaller caller = Caller(hold: TimeSpan.FromSeconds(7), ids: ids);
         Assert.NotNull((await Write(caller)).Error);
 
@@ -250,7 +250,7 @@ public sealed class ServerCallerTests : AsyncDisposableTest
             _ => "x",
         });
         _servers.Add(server.Address);
-        var ids = new WriteIdSupport(new OutdatedServers(), "dc1");
+        var ids = new WriteIdSupport(new OutdatedServers(), "dc1", TimeProvider.System);
         ids.OnMemberEvent(new MemberEvent(
             MemberEventKind.Join, TestMembers.ServerMember("a", (ServerTags.LevelTag, "2"), (ServerTags.ClusterLevelTag, "2"))));
         ServerCaller caller = Caller(hold: TimeSpan.FromSeconds(7), ids: ids);
@@ -260,6 +260,22 @@ public sealed class ServerCallerTests : AsyncDisposableTest
 
         Assert.Equal([true, false, true, true], succeeded);
         Assert.Equal(5, server.Calls);
+    }
+
+    [Fact]
+    public void Write_gets_an_id_again_a_minute_after_the_leader_declined_them()
+    {
+        var time = new TimerCountingTime();
+        var ids = new WriteIdSupport(new OutdatedServers(), "dc1", time);
+        ids.OnMemberEvent(new MemberEvent(
+            MemberEventKind.Join, TestMembers.ServerMember("a", (ServerTags.LevelTag, "2"), (ServerTags.ClusterLevelTag, "2"))));
+        var write = new KvsRequest { Op = KvsOp.Set, DirEnt = new DirEntry { Key = [1] } };
+        ids.OnWritten(write, new WriteNotices { DeclinesIds = true });
+
+        time.Advance(TimeSpan.FromSeconds(59));
+        Assert.False(ids.NeedsId(write));
+        time.Advance(TimeSpan.FromSeconds(1));
+        Assert.True(ids.NeedsId(write));
     }
 
     [Fact]
