@@ -1,3 +1,5 @@
+using Consul.Fast.Net.Buffers;
+
 namespace Consul.Fast.Daemon.Config.Runtime;
 
 /// <summary>
@@ -33,7 +35,9 @@ internal sealed class RequestMemory
     /// <summary>The most that replies, or request bodies that wait, may hold now.</summary>
     public long TransferBytes => Budget.GetTransferBytes(KvStoreBytes + UsedBytes);
 
-    public long TransferBytesPerWatch => TransferBytes / Math.Max(Volatile.Read(ref _watches), 1);
+    /// <summary>A watch's part of <see cref="TransferBytes"/>, in whole blocks, because a partly filled one needs as much memory.</summary>
+    public long TransferBytesPerWatch =>
+        Math.Max(TransferBytes / Math.Max(Volatile.Read(ref _watches), 1) / PinnedBlockPool.SmallBlock, 1) * PinnedBlockPool.SmallBlock;
 
     /// <summary>Whether there are enough connections for a growing KV store to need their memory.</summary>
     public bool MayBecomeOverdrawn => _getKvStoreBytes is not null && Volatile.Read(ref _connectionBytes) > Budget.ConnectionOverdraftBytes;

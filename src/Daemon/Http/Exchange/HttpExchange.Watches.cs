@@ -1,4 +1,3 @@
-using Consul.Fast.Net.Buffers;
 using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http;
@@ -23,7 +22,7 @@ internal sealed partial class HttpExchange
     /// blocking queries that one change wakes buffer their responses before the first is sent.
     /// </summary>
     private long BufferedBytesMax => _watchPermit.IsHeld && HttpProtocol.IsHttp2(_request.Protocol)
-        ? Math.Max(_options.Memory.TransferBytesPerWatch, PinnedBlockPool.SmallBlock) : long.MaxValue;
+        ? _options.Memory.TransferBytesPerWatch : long.MaxValue;
 
     /// <summary>Counts this request as a watch until it ends. Returns false if an error response has been set.</summary>
     internal bool TryBeginWatch()

@@ -32,6 +32,19 @@ public sealed class RequestMemoryTests
         Assert.Equal(expectedMiB, _memory.Replies.BytesMax / MiB);
     }
 
+    [Theory]
+    [InlineData(1000, 32 << 10)]
+    [InlineData(3600, 4 << 10)]
+    [InlineData(5120, 4 << 10)]
+    public void Watches_buffer_whole_blocks(int watches, int expectedBytes)
+    {
+        _storeBytes = s_budget.KvStoreBytes;
+
+        for (int i = 0; i < watches; i++) Assert.True(_memory.AddWatch(s_watchesMax));
+
+        Assert.Equal(expectedBytes, _memory.TransferBytesPerWatch);
+    }
+
     [Fact]
     public void Every_connection_can_hold_a_watch_when_the_memory_is_full()
     {
