@@ -16,8 +16,11 @@ public static class BufferMemory
         }
         catch (OutOfMemoryException)
         {
-            GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+            ReleaseFreeRegions();
             return GC.AllocateUninitializedArray<byte>(length, pinned);
         }
     }
+
+    /// <summary>Lets an allocation that has failed use the free memory of the other heaps. Pauses the process for a full GC.</summary>
+    public static void ReleaseFreeRegions() => GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
 }

@@ -1,4 +1,5 @@
 using System.IO.Pipelines;
+using Consul.Fast.Net.Buffers;
 using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Net.Rpc;
@@ -257,11 +258,17 @@ internal sealed class RpcClientStream
         return keep;
     }
 
-    private (RpcOutcome Outcome, string? Error) TakeReply(RpcPendingCall call, ReadOnlySpan<byte> body)
+    private (RpcOutcome Outcome, string? Error) TakeReply(RpcPendingCall call, ReadOnlySpan<byte> body, bool mayRetry = true)
     {
         try
         {
             if (call.TryTakeReply(body, _notices)) return (RpcOutcome.Success, null);
+        }
+        catch (OutOfMemoryException) when (mayRetry)
+        {
+            // The pieces in which the reply arrived are garbage, but the large object heap has not released them.
+            BufferMemory.ReleaseFreeRegions();
+            return TakeReply(call, body, mayRetry: false);
         }
         catch (OutOfMemoryException)
         {
