@@ -173,7 +173,7 @@ internal static class ConfigLoader
     /// <summary>An empty file, such as <c>/dev/null</c> in place of an optional one, has no setting that could be missed.</summary>
     /// <param name="skipped">The skipped files that the operator has named.</param>
     private static string? FindUnreadFile(IEnumerable<string> skipped, ApiVersion version) =>
-        skipped.Where(file => version.RejectsUnknownConfigFormat || new FileInfo(file) is not { Exists: true, Length: 0 })
+        skipped.Where(file => version.RejectsUnknownConfigFormat || !FileSource.IsEmpty(file))
             .Select(static file => $"file {file} has unknown extension; rename it to end in .hcl or .json, or set -config-format")
             .FirstOrDefault();
 

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Consul.Fast.Daemon.Config;
 
 namespace Consul.Fast.Daemon.Tests.Config;
@@ -37,6 +38,16 @@ public sealed class PrecedenceTests : IDisposable
         Assert.False(Load($"-config-dir={_folder}", "-api-version=1.21").Config.Acl.Enabled);
         Assert.StartsWith($"file {file} has unknown extension", Load($"-config-file={file}").Config.StartError, StringComparison.Ordinal);
         Assert.Null(Load($"-config-file={_folder}").Config.StartError);
+    }
+
+    [Fact]
+    public async Task Named_pipe_with_settings_prevents_the_start()
+    {
+        string pipe = $"{_folder}/settings";
+        using (Process make = Process.Start("mkfifo", [pipe])) await make.WaitForExitAsync();
+        using Process writer = Process.Start("timeout", ["60", "sh", "-c", "echo 'acl { enabled = true }' > \"$0\"", pipe]);
+        Assert.Contains("has unknown extension", Load($"-config-file={pipe}").Config.StartError, StringComparison.Ordinal);
+        await writer.WaitForExitAsync();
     }
 
     [Fact]

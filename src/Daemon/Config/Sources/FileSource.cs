@@ -77,20 +77,26 @@ internal static class FileSource
             return null;
         }
 
-        string text;
+        string text = ReadText(file);
+        if (text.Length == 0) return null;
+        ConfigObject source = Parse(text, kind == "json", file);
+        ConfigDirectoryPaths.Resolve(source, file);
+        return source;
+    }
+
+    /// <summary>A named pipe has no length whatever it delivers, so such a file is also read.</summary>
+    public static bool IsEmpty(string file) => new FileInfo(file) is { Exists: true, Length: 0 } && ReadText(file).Length == 0;
+
+    private static string ReadText(string file)
+    {
         try
         {
-            text = TextFile.Read(file);
+            return TextFile.Read(file);
         }
         catch (Exception e) when (GoErrors.IsFileError(e))
         {
             throw new ConfigException($"config: Open failed on {file}. {GoErrors.File("open", file, e)}", e);
         }
-
-        if (text.Length == 0) return null;
-        ConfigObject source = Parse(text, kind == "json", file);
-        ConfigDirectoryPaths.Resolve(source, file);
-        return source;
     }
 
     private static string GetTarget(string file)
