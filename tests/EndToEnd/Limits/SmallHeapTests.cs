@@ -56,8 +56,8 @@ public sealed class SmallHeapTests
             Environment = HeapLimit.Variables(48),
             Flags = ["""-hcl=telemetry { prometheus_retention_time = "1h" }"""],
         });
-        using Agent client = await Agent.StartRegisteredAsync(
-            new AgentOptions { Server = false, NodeName = "c1", Flags = [$"-retry-join={server.LanAddress}"] });
+        using var clients = new Cluster();
+        Agent client = await clients.JoinedClientAsync("c1", server);
 
         await WriteAsync(server, 30_000);
         await WriteAsync(client, 5000);
