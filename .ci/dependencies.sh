@@ -94,7 +94,7 @@ compile_release() (
         install_debian $compiler_packages && dotnet publish "${options[@]}" --use-current-runtime -o "$source/published" &&
             tar -czf "$3" -C "$source/published" consul-fast
     else
-        dotnet build "${options[@]}" && tar -czf "$3" -C "$source/src/Daemon/bin/Release/net10.0" .
+        dotnet build "${options[@]}" && tar -czf "$3" -C "$source/src/Daemon/bin/Release/net11.0" .
     fi
 )
 

@@ -37,7 +37,7 @@ public sealed class ClockTests
         ["src/Net/Transport/SystemNetwork.cs"] = "the real network runs in real time",
         ["src/Net/Rpc/Server/RateLimiter.cs"] = TestDefault,
         ["src/Gossip/Node/Snapshot.cs"] = TestDefault,
-        ["src/Net/Tls/TlsContext.cs"] = "the default for commands and checks of the configuration; a running agent passes its clock",
+        ["src/Net/Tls/TlsSource.cs"] = "the default for commands and checks of the configuration; a running agent passes its clock",
 
         ["src/Net/Metrics/"] = Metrics,
         ["src/Consensus/Node/ApplyLoop.cs"] = Metrics,

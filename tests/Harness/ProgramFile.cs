@@ -29,7 +29,7 @@ internal static class ProgramFile
     {
         string path = Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } published
             ? Path.GetFullPath(published, Checkout.Root())
-            : Path.Combine(Checkout.Root(), "src", "Daemon", "bin", Configuration(), "net10.0", "consul-fast");
+            : Path.Combine(Checkout.Root(), "src", "Daemon", "bin", Configuration(), "net11.0", "consul-fast");
         return File.Exists(path) ? path : throw new FileNotFoundException($"The program to test does not exist: {path}");
     }
 

@@ -6,6 +6,7 @@ using Consul.Fast.Gossip.Transport;
 using Consul.Fast.Gossip.Wire;
 using Consul.Fast.Gossip.Wire.Packets;
 using Consul.Fast.Gossip.Wire.Security;
+using Consul.Fast.Net.Tasks;
 
 namespace Consul.Fast.Perf.Gossip.Members;
 
@@ -49,7 +50,7 @@ internal sealed class MemberPackets : IDisposable
         uint seqNo = Interlocked.Increment(ref _seqNo);
         Task acknowledged = _pings.GetOrAdd(seqNo, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
         Send(agent.Addr, packet => packet.Add(new Ping(seqNo, agent.Name, default, default)));
-        await Task.WhenAny(acknowledged, Task.Delay(timeout));
+        await acknowledged.EndsWithinAsync(timeout);
         _pings.TryRemove(seqNo, out _);
         return acknowledged.IsCompleted;
     }

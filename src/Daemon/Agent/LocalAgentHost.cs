@@ -43,7 +43,7 @@ internal sealed class LocalAgentHost : IAsyncDisposable
     /// <param name="tls">The agent's TLS context, for checks that are configured to use it.</param>
     /// <param name="clusterSize">Returns the number of members in the LAN pool.</param>
     public LocalAgentHost(
-        AgentConfig config, string nodeId, TokenStore tokens, ITokenResolver callers, RpcServices services, TlsContext tls,
+        AgentConfig config, string nodeId, TokenStore tokens, ITokenResolver callers, RpcServices services, TlsSource tls,
         Func<int> clusterSize, TimerWheel wheel, IMetrics metrics, ILoggerFactory loggers)
     {
         _config = config;

@@ -62,7 +62,7 @@ internal sealed class CheckEnvironment : IDisposable
 
     public ScriptLauncher Scripts { get; init; } = new();
 
-    public CheckTls Tls { get; init; } = new(TlsContext.None);
+    public CheckTls Tls { get; init; } = new(TlsSource.None);
 
     /// <summary>Maximum check output in bytes, unless the check sets a lower limit.</summary>
     public int OutputMaxSize { get; init; } = KeyDefaults.Int("check_output_max_size");

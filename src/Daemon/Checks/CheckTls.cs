@@ -7,7 +7,7 @@ namespace Consul.Fast.Daemon.Checks;
 
 /// <summary>The TLS settings for an agent's checks: either no client certificate, or the agent's certificate. Thread safe.</summary>
 /// <param name="agent">The agent's certificates.</param>
-internal sealed class CheckTls(TlsContext agent)
+internal sealed class CheckTls(TlsSource agent)
 {
     private volatile string? _name;
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using Consul.Fast.Net.Tasks;
 
 namespace Consul.Fast.Daemon.Cli;
 
@@ -26,7 +27,7 @@ internal static class StatusLine
     {
         long start = Stopwatch.GetTimestamp();
         int width = 0;
-        while (await Task.WhenAny(work, Task.Delay(s_interval)) != work)
+        while (!await work.EndsWithinAsync(s_interval))
         {
             string line = $"{status()} ({(int)Stopwatch.GetElapsedTime(start).TotalSeconds}s)".PadRight(width);
             width = line.Length;

@@ -47,7 +47,7 @@ internal sealed class GrpcPorts(AgentConfig config, GrpcHost host, TimerWheel ti
     private readonly List<KeyValuePair<string, string>> _tags = [];
     private readonly ConcurrentDictionary<TcpConnection, bool> _connections = new();
     private readonly ConcurrentDictionary<Task, bool> _peerConnections = new();
-    private TlsContext? _tls;
+    private TlsSource? _tls;
 
     /// <summary>The methods of both ports. They include those that <see cref="GrpcHost.Public"/> has at construction.</summary>
     public GrpcRouter Methods { get; } = host.Public.Copy();
@@ -68,7 +68,7 @@ internal sealed class GrpcPorts(AgentConfig config, GrpcHost host, TimerWheel ti
     private GrpcRouter UnverifiedMethods => field ??= Methods.DenyRestricted(s_unverified);
 
     /// <param name="tls">Null if the TLS settings are missing or unusable.</param>
-    public void Start(TlsContext? tls)
+    public void Start(TlsSource? tls)
     {
         _tls = tls;
         (PortConfig ports, AddressConfig addresses) = (config.Ports, config.Addresses);

@@ -78,7 +78,7 @@ internal static class StartupChecks
     private static bool NamesFiles(TlsConfig tls) => tls.CaFile.Length + tls.CaPath.Length + tls.CertFile.Length + tls.KeyFile.Length > 0;
 
     private static void CheckTlsVersion(TlsConfig tls) =>
-        _ = TlsContext.TryLoad(new TlsSettings { MinVersion = tls.MinVersion }, NullLogger.Instance, out string? error)
+        _ = TlsSource.TryLoad(new TlsSettings { MinVersion = tls.MinVersion }, NullLogger.Instance, out string? error)
             ?? throw new ConfigException(error!);
 
     private static void CheckDefaultPolicy(AclConfig acl)

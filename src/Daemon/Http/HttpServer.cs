@@ -40,7 +40,7 @@ internal sealed class HttpServer : IAsyncDisposable
     private readonly HttpOptions _options;
     private readonly HttpConnectionLimiter _limiter;
     private readonly ILogger _logger;
-    private readonly TlsContext _tls;
+    private readonly TlsSource _tls;
     private readonly DirectServer _direct;
 
     /// <summary>A running Kestrel cannot add listeners, so HTTPS ports that open after startup get a second instance.</summary>
@@ -51,13 +51,13 @@ internal sealed class HttpServer : IAsyncDisposable
 
     /// <param name="tls">The certificates for the HTTPS listeners; null if there are none.</param>
     /// <param name="meter">Counts API requests; null for none.</param>
-    public HttpServer(RouteTable routes, HttpOptions options, ILogger logger, TlsContext? tls = null, RequestMeter? meter = null)
+    public HttpServer(RouteTable routes, HttpOptions options, ILogger logger, TlsSource? tls = null, RequestMeter? meter = null)
     {
         _options = options;
         _logger = logger;
         Application = new HttpApplication(routes, options, logger, meter);
         _limiter = new HttpConnectionLimiter(options.Limits, logger, routes.Metrics);
-        _tls = tls ?? TlsContext.None;
+        _tls = tls ?? TlsSource.None;
         var handshakes = new HttpsHandshakes(_tls, options.Limits.HttpsHandshakeTimeout, logger);
         _direct = new DirectServer(Application, _limiter, handshakes, HeadMax, logger);
     }

@@ -19,7 +19,7 @@ internal sealed class HandshakeException(string message, Exception? inner = null
 internal sealed record ProbeTls(string ServerName, bool SkipVerify, SslApplicationProtocol? Protocol = null)
 {
     /// <summary>If set, the agent's certificate is presented, and the agent's CAs are trusted instead of the system's.</summary>
-    public TlsContext? Agent { get; init; }
+    public TlsSource? Agent { get; init; }
 
     /// <summary>The CAs to trust instead of the system's; null to use the system's.</summary>
     public X509Certificate2Collection? CaCertificates { get; init; }

@@ -11,7 +11,7 @@ internal static class ServerDialers
     /// <summary>
     /// Creates a dialer that uses the agent's bind address as the source address, so that servers can tell where RPCs come from.
     /// </summary>
-    public static TcpDialer Create(AgentConfig config, TlsContext tls, INetwork network)
+    public static TcpDialer Create(AgentConfig config, TlsSource tls, INetwork network)
     {
         IPAddress bind = config.Addresses.RpcBind.Address;
         bool isAny = bind.Equals(IPAddress.Any) || bind.Equals(IPAddress.IPv6Any);

@@ -1,5 +1,6 @@
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Net.Tasks;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server;
@@ -83,7 +84,7 @@ internal sealed class LeaveSequence(
         while (!until.IsCompleted)
         {
             if (consensus.Status is { Role: RaftRole.Leader, Term: var term } && term != _handedOverTerm) await HandOverAsync();
-            await Task.WhenAny(until, Task.Delay(PollInterval, time));
+            await until.WaitAtMostAsync(PollInterval, time, CancellationToken.None);
         }
     }
 
@@ -135,7 +136,7 @@ internal sealed class LeaveSequence(
         try
         {
             // A slow disk must leave time for the transfer, which also reports any lasting error of this step.
-            await Task.WhenAny(FinishRequestsAsync(), Task.Delay(TransferTimeout / 2, time));
+            await FinishRequestsAsync().WaitAtMostAsync(TransferTimeout / 2, time, CancellationToken.None);
             CancellationToken limit = awaitsOutcome ? CancellationToken.None : timeout.Token;
             if (await consensus.TransferLeadershipAsync(serverId: null, limit) is { } error) return error;
             while (!timeout.IsCancellationRequested && consensus.Status is { Role: RaftRole.Leader } or { LeaderAddress: "" })

@@ -25,7 +25,7 @@ namespace Consul.Fast.Daemon.Server;
 /// <param name="ReplicationToken">Returns the token for replicating from the primary datacenter; empty if unset.</param>
 /// <param name="AddRenewalMethods">Adds the handlers that renew client certificates.</param>
 internal sealed record ServerDependencies(
-    AgentConfig Config, LocalPool Lan, IGossipPool? Wan, Func<string> MasterToken, ClusterIdentity Cluster, TlsContext Tls,
+    AgentConfig Config, LocalPool Lan, IGossipPool? Wan, Func<string> MasterToken, ClusterIdentity Cluster, TlsSource Tls,
     Func<string> ReplicationToken, TimerWheel Timers, TimeProvider Time, MetricsRegistry Metrics, ILoggerFactory Loggers, INetwork Network,
     Func<ILogStore, ILogStore>? WrapLog, Action<MethodTable> AddRenewalMethods, ReplyBudget Replies);
 

@@ -80,7 +80,7 @@ internal sealed class ServerNode : IAgentRole
     /// <exception cref="IOException">The data directory is corrupt, in use, unwritable, or from a newer version.</exception>
     public ServerNode(ServerDependencies agent, AuditLog? audit)
     {
-        (AgentConfig config, LocalPool lan, TlsContext tls) = (agent.Config, agent.Lan, agent.Tls);
+        (AgentConfig config, LocalPool lan, TlsSource tls) = (agent.Config, agent.Lan, agent.Tls);
         (TimerWheel timers, TimeProvider time, IMetrics metrics) = (agent.Timers, agent.Time, agent.Metrics);
         ILoggerFactory loggers = agent.Loggers;
         var routes = new Deferred<ServerRoutes>();

@@ -21,6 +21,13 @@ public static class Waits
         task.WaitAsync(limit > TimeSpan.Zero && limit < TimerResolution ? TimerResolution : limit, time, stop)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
+    /// <summary>Returns whether a task ends within a real-time limit, without observing its outcome.</summary>
+    public static async Task<bool> EndsWithinAsync(this Task task, TimeSpan limit)
+    {
+        await task.WaitAtMostAsync(limit, TimeProvider.System, CancellationToken.None);
+        return task.IsCompleted;
+    }
+
     /// <summary>Waits for a task, without allocating if it succeeds in time. Consumes the task, which continues after the limit.</summary>
     public static ValueTask<TimedResult<T>> WaitAtMostAsync<T>(this ValueTask<T> task, TimeSpan limit, TimerWheel timers) =>
         TimedWait<T>.StartAsync(task, limit, timers);

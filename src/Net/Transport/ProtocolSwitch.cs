@@ -21,7 +21,7 @@ namespace Consul.Fast.Net.Transport;
 /// <param name="tls">Certificates and peer verification settings; null if TLS is not configured.</param>
 /// <param name="pool">The pool for connection buffers; null for the process-wide large pool.</param>
 public sealed class ProtocolSwitch(
-    IProtocolHandlers handlers, TlsContext? tls, TimerWheel timers, ILogger logger, MemoryPool<byte>? pool = null) : ITcpServer
+    IProtocolHandlers handlers, TlsSource? tls, TimerWheel timers, ILogger logger, MemoryPool<byte>? pool = null) : ITcpServer
 {
     /// <summary>The highest mode byte. A higher first byte may start a TLS record.</summary>
     private const int LastMode = (int)ProtocolMode.Grpc;
@@ -205,7 +205,7 @@ public sealed class ProtocolSwitch(
             : Reject(accepted, $"no protocol for the ALPN name \"{connection.Tls.Alpn}\"", ProtocolMode.Tls);
     }
 
-    private async ValueTask<TcpConnection?> HandshakeAsync(AcceptedConnection accepted, Func<TlsContext, TlsHandshake> create)
+    private async ValueTask<TcpConnection?> HandshakeAsync(AcceptedConnection accepted, Func<TlsSource, TlsHandshake> create)
     {
         TlsOutcome outcome = accepted.HasPriority
             ? await create(tls!).RunAsync(accepted.Socket.OpenStream(forTls: true), CancellationToken.None)

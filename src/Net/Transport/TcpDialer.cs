@@ -14,7 +14,7 @@ namespace Consul.Fast.Net.Transport;
 /// <param name="tls">Solely determines whether dials use TLS; null disables TLS.</param>
 /// <param name="source">The source address; null lets the OS choose.</param>
 /// <param name="pool">The pool for connection buffers; null for the process-wide large pool.</param>
-public sealed class TcpDialer(TlsContext? tls = null, IPAddress? source = null, MemoryPool<byte>? pool = null)
+public sealed class TcpDialer(TlsSource? tls = null, IPAddress? source = null, MemoryPool<byte>? pool = null)
 {
     private readonly MemoryPool<byte> _pool = pool ?? PinnedBlockPool.Large;
 
@@ -114,7 +114,7 @@ public sealed class TcpDialer(TlsContext? tls = null, IPAddress? source = null, 
         bool insecure = mode == ProtocolMode.TlsInsecure;
         Stream stream = socket.OpenStream(forTls: true);
         await SendAsync(stream, insecure ? mode : ProtocolMode.Tls, cancellation);
-        TlsContext context = tls ?? TlsContext.None;
+        TlsSource context = tls ?? TlsSource.None;
         TlsOutcome outcome = await context.ForDatacenter(datacenter).RunAsync(stream, cancellation);
         if (outcome.Stream is null)
         {

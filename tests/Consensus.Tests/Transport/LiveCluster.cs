@@ -24,7 +24,7 @@ internal sealed class LiveCluster : IAsyncDisposable
 
     public static Task<LiveCluster> StartAsync(int multiplier, params string[] ids) => StartAsync(multiplier, tls: null, ids);
 
-    public static async Task<LiveCluster> StartAsync(int multiplier, TlsContext? tls, params string[] ids)
+    public static async Task<LiveCluster> StartAsync(int multiplier, TlsSource? tls, params string[] ids)
     {
         LiveCluster cluster = new(RaftTimings.ForMultiplier(multiplier));
         foreach (string id in ids)

@@ -23,7 +23,7 @@ internal sealed class LiveServer : IAsyncDisposable
     public LiveServer(
         string id, TimerWheel timers, Func<string, string?>? getAddress = null,
         MemoryRaftLog? log = null, FakeSnapshotStore? snapshots = null, int port = 0, ILogger? logger = null,
-        RaftTimings? timings = null, IPAddress? ip = null, TlsContext? tls = null)
+        RaftTimings? timings = null, IPAddress? ip = null, TlsSource? tls = null)
     {
         _timings = timings ?? RaftTimings.ForMultiplier(1);
         Id = id;

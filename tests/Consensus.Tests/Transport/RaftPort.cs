@@ -13,7 +13,7 @@ internal sealed class RaftPort : IProtocolHandlers, IAsyncDisposable
     private readonly TcpAcceptor _acceptor;
 
     public RaftPort(
-        TimerWheel timers, Func<TcpConnection, Task>? serve = null, int port = 0, TlsContext? tls = null, IPAddress? ip = null)
+        TimerWheel timers, Func<TcpConnection, Task>? serve = null, int port = 0, TlsSource? tls = null, IPAddress? ip = null)
     {
         Serve = serve ?? (static _ => Task.CompletedTask);
         ProtocolSwitch gate = new(this, tls, timers, NullLogger.Instance) { IsServerAddress = IPAddress.IsLoopback };

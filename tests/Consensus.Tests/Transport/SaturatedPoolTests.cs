@@ -63,7 +63,7 @@ public sealed class SaturatedPoolTests
         });
     }
 
-    private static async Task<LiveCluster> StartClusterAsync(TlsContext? tls = null)
+    private static async Task<LiveCluster> StartClusterAsync(TlsSource? tls = null)
     {
         BlockedSocketThread.Configure();
         LiveCluster cluster = await LiveCluster.StartAsync(Multiplier, tls, "a", "b", "c");

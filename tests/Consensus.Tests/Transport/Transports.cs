@@ -13,7 +13,7 @@ internal static class Transports
     /// <summary>Creates a transport with in-memory stores.</summary>
     public static RaftTransport New(
         TimerWheel timers, ILogStore? log = null, ISnapshotStore? snapshots = null, TimeSpan? timeout = null, TimeSpan? idle = null,
-        Func<string, string?>? getAddress = null, TlsContext? tls = null, TestPeerPolicy? peers = null) => new(new RaftTransportSettings
+        Func<string, string?>? getAddress = null, TlsSource? tls = null, TestPeerPolicy? peers = null) => new(new RaftTransportSettings
         {
             Log = log ?? new MemoryRaftLog(),
             Snapshots = snapshots ?? new FakeSnapshotStore(),

@@ -33,7 +33,7 @@ internal sealed class AgentHarness : IAsyncDisposable
         var tokens = new TokenStore();
         tokens.Load(Config);
         Host = new LocalAgentHost(
-            Config, NodeId, tokens, OpenAccess.Instance, Catalog.Calls, TlsContext.None, static () => 1, Wheel, NoMetrics.Instance,
+            Config, NodeId, tokens, OpenAccess.Instance, Catalog.Calls, TlsSource.None, static () => 1, Wheel, NoMetrics.Instance,
             new SingleLoggerFactory(logger ?? NullLogger.Instance));
     }
 

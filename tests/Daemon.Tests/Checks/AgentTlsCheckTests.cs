@@ -84,7 +84,7 @@ public sealed class AgentTlsCheckTests : IDisposable
         Assert.Contains(output, result.Output, StringComparison.Ordinal);
     }
 
-    private TlsContext Load(string? trusted = null)
+    private TlsSource Load(string? trusted = null)
     {
         string Write(string name, string pem)
         {
@@ -100,7 +100,7 @@ public sealed class AgentTlsCheckTests : IDisposable
             CertFile = Write("cert.pem", own.ExportCertificatePem()),
             KeyFile = Write("key.pem", own.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem()),
         };
-        return TlsContext.TryLoad(settings, NullLogger.Instance, out string? error) ?? throw new InvalidOperationException(error);
+        return TlsSource.TryLoad(settings, NullLogger.Instance, out string? error) ?? throw new InvalidOperationException(error);
     }
 
     private async Task AcceptAsync()

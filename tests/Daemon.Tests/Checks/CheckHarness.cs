@@ -29,7 +29,7 @@ internal sealed class CheckHarness : ICheckNotifier, IAliasSource, IDisposable
             MinInterval = TimeSpan.FromMilliseconds(20),
             OutputMaxSize = outputMaxSize,
             Scripts = scripts ?? new ScriptLauncher(),
-            Tls = tls ?? new CheckTls(TlsContext.None),
+            Tls = tls ?? new CheckTls(TlsSource.None),
         };
     }
 

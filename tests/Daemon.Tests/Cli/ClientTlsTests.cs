@@ -96,7 +96,7 @@ public sealed class ClientTlsTests
         using TlsFiles client = TlsFiles.With(ca, expired), server = TlsFiles.With(ca, theirs);
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
-        TlsContext tls = server.Load(settings => settings with { VerifyIncoming = isRequired });
+        TlsSource tls = server.Load(settings => settings with { VerifyIncoming = isRequired });
         TlsSettings files = client.Settings();
         Task<CliRun> command = CliRun.Create(
             "reload", $"-http-addr=https://localhost:{((IPEndPoint)listener.LocalEndpoint).Port}", $"-ca-file={files.CaFile}",
@@ -116,7 +116,7 @@ public sealed class ClientTlsTests
         }
     }
 
-    private static async Task<TlsConnectionInfo?> ServeAsync(TcpListener listener, TlsContext tls)
+    private static async Task<TlsConnectionInfo?> ServeAsync(TcpListener listener, TlsSource tls)
     {
         using Socket socket = await listener.AcceptSocketAsync();
         TlsOutcome outcome = await tls.ForUpgrade().RunAsync(new NetworkStream(socket), CancellationToken.None);

@@ -30,7 +30,7 @@ internal sealed class HttpTestServer : IAsyncDisposable
     public IPEndPoint EndPoint => (IPEndPoint)_server.EndPoints[0];
 
     public static async Task<HttpTestServer> StartAsync(
-        Action<RouteTable> map, HttpOptions? options = null, ILogger? logger = null, HttpHandler? page = null, TlsContext? tls = null)
+        Action<RouteTable> map, HttpOptions? options = null, ILogger? logger = null, HttpHandler? page = null, TlsSource? tls = null)
     {
         var routes = new RouteTable();
         map(routes);

@@ -95,7 +95,8 @@ public sealed class RequestAllocationTests(ITestOutputHelper output) : IDisposab
             string index = (await server.Get("/v1/kv/app/1/1")).Headers["X-Consul-Index"];
             Task<AgentResponse>[] watchers = [.. Enumerable.Range(0, Watchers).Select(_ => server.Get($"/v1/kv/app/1/1?index={index}&wait=5m"))];
             // A watcher that has not arrived by then returns without waiting, which only lowers the result.
-            await Task.WhenAny(Task.WhenAll(watchers), Task.Delay(TimeSpan.FromMilliseconds(80)));
+            await ((Task)Task.WhenAll(watchers)).WaitAsync(TimeSpan.FromMilliseconds(80)).ConfigureAwait(
+                ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
             (await server.Put("/v1/kv/app/1/1", index)).Expect(200);
             Assert.All(await Task.WhenAll(watchers), static watcher => watcher.Expect(200));
         }

@@ -304,7 +304,7 @@ public sealed class RpcTlsTests : IDisposable
             KeyFile = GetPath("client-key.pem"),
             VerifyServerHostname = true,
         };
-        TlsContext tls = TlsContext.TryLoad(settings, NullLogger.Instance, out string? error) ?? throw new InvalidOperationException(error);
+        TlsSource tls = TlsSource.TryLoad(settings, NullLogger.Instance, out string? error) ?? throw new InvalidOperationException(error);
         using var timers = new TimerWheel();
         await using var pool = new RpcPool(
             new RpcDialer(new TcpDialer(tls)), new RpcPoolSettings { Datacenter = "dc1" }, timers, NullLogger.Instance);

@@ -4,6 +4,7 @@ using Consul.Fast.Gossip.Core.Options;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Gossip.Node;
 using Consul.Fast.Gossip.Wire.Security;
+using Consul.Fast.Net.Tasks;
 using Xunit.Abstractions;
 
 namespace Consul.Fast.Gossip.Tests.Node;
@@ -59,8 +60,7 @@ internal sealed class NodeFixture(ITestOutputHelper? output)
     /// <summary>Awaits a task, and fails the test if it does not complete in time.</summary>
     public static async Task<T> InTime<T>(Task<T> task, string what)
     {
-        await Task.WhenAny(task, Task.Delay(s_limit));
-        Assert.True(task.IsCompleted, $"no end: {what}");
+        Assert.True(await task.EndsWithinAsync(s_limit), $"no end: {what}");
         return await task;
     }
 

@@ -12,7 +12,7 @@ internal sealed class LoopbackServer : IAsyncDisposable
     private readonly TestPort _port;
     private readonly Handlers _handlers;
 
-    public LoopbackServer(TlsContext? tls = null, params RpcMethod[] more)
+    public LoopbackServer(TlsSource? tls = null, params RpcMethod[] more)
     {
         UnderTest = new ServerUnderTest(null, more);
         _handlers = new Handlers(UnderTest.Server);

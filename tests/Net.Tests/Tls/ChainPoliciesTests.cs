@@ -37,7 +37,7 @@ public sealed class ChainPoliciesTests : IDisposable
     {
         using X509Certificate2 certificate = Addressed("ours");
         using TlsFiles files = TlsFiles.With(_ca, certificate);
-        TlsContext tls = files.Load();
+        TlsSource tls = files.Load();
         X509ChainPolicy shared = ChainPolicies.ForSystem();
         for (int i = 0; i < 2; i++)
         {
@@ -76,7 +76,7 @@ public sealed class ChainPoliciesTests : IDisposable
     private static bool AnyCertificate(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors) =>
         errors != SslPolicyErrors.RemoteCertificateNotAvailable;
 
-    private static async Task MeetAsync(TlsContext server, Func<Stream, Task> client)
+    private static async Task MeetAsync(TlsSource server, Func<Stream, Task> client)
     {
         (Stream near, Stream far) = await LoopbackStreams.CreateAsync();
         Task<TlsOutcome> accepting = server.ForUpgrade().RunAsync(far, CancellationToken.None).AsTask();

@@ -84,7 +84,7 @@ public sealed class KeyKindTests : IDisposable
             _files.Write("key.pem", text);
             var logger = new RecordingLogger();
             TlsSettings settings = _files.Settings() with { MinVersion = version, VerifyIncoming = true };
-            TlsContext tls = TlsContext.TryLoad(settings, logger, out string? error) ?? throw new InvalidOperationException(error);
+            TlsSource tls = TlsSource.TryLoad(settings, logger, out string? error) ?? throw new InvalidOperationException(error);
             Assert.Equal(bits < 2048, logger.Lines.Any(line => line.Contains($"bits={bits}", StringComparison.Ordinal)));
             TlsOutcome outcome = await Meeting.GetAsync(tls.ForUpgrade(), tls.ForDatacenter("dc1"));
             Assert.Null(outcome.Failure);
@@ -97,7 +97,7 @@ public sealed class KeyKindTests : IDisposable
     [Fact]
     public async Task Old_TLS_version_is_negotiated_when_configured()
     {
-        TlsContext old = _files.Load(static s => s with { MinVersion = "tls10" });
+        TlsSource old = _files.Load(static s => s with { MinVersion = "tls10" });
         TlsHandshake client = old.ForDatacenter("dc1");
 #pragma warning disable SYSLIB0039, CA5397
         client.Client!.EnabledSslProtocols = SslProtocols.Tls11;
@@ -113,7 +113,7 @@ public sealed class KeyKindTests : IDisposable
     {
         _files.Write("cert.pem", EdwardsCertificate);
         _files.Write("key.pem", EdwardsKey);
-        Assert.Null(TlsContext.TryLoad(_files.Settings(), NullLogger.Instance, out string? error));
+        Assert.Null(TlsSource.TryLoad(_files.Settings(), NullLogger.Instance, out string? error));
         Assert.Equal(
             "Failed to load cert/key pair: tls: certificates with Ed25519 keys are not supported on this platform (set cert_file and key_file "
             + "to one with an ECDSA or RSA key, as \"tls cert create\" makes it)",
@@ -126,7 +126,7 @@ public sealed class KeyKindTests : IDisposable
         using ECDsa key = _server.GetECDsaPrivateKey()!;
         var way = new PbeParameters(PbeEncryptionAlgorithm.Aes128Cbc, HashAlgorithmName.SHA256, 1);
         _files.Write("key.pem", key.ExportEncryptedPkcs8PrivateKeyPem("secret", way));
-        Assert.Null(TlsContext.TryLoad(_files.Settings(), NullLogger.Instance, out string? error));
+        Assert.Null(TlsSource.TryLoad(_files.Settings(), NullLogger.Instance, out string? error));
         Assert.Equal(
             "Failed to load cert/key pair: tls: the private key is encrypted (write the file of key_file without a passphrase)", error);
     }
@@ -142,9 +142,9 @@ public sealed class KeyKindTests : IDisposable
         foreach (X509Extension extension in _ca.Certificate.Extensions) request.CertificateExtensions.Add(extension);
         using X509Certificate2 renewed = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(90));
         if (sendsOld) _files.Write("cert.pem", _server.ExportCertificatePem() + "\n" + _ca.Pem);
-        TlsContext theirs = _files.Load();
+        TlsSource theirs = _files.Load();
         _files.Write("ca.pem", renewed.ExportCertificatePem());
-        TlsContext ours = _files.Load(static s => s with { VerifyServerHostname = true });
+        TlsSource ours = _files.Load(static s => s with { VerifyServerHostname = true });
         TlsOutcome outcome = await Meeting.GetAsync(theirs.ForUpgrade(), ours.ForDatacenter("dc1"));
         Assert.Null(outcome.Failure);
         Assert.True(outcome.Info!.PeerVerified);

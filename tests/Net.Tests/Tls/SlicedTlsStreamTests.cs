@@ -24,7 +24,7 @@ public sealed class SlicedTlsStreamTests : IAsyncLifetime, IDisposable
         using var ca = new TestCa();
         using X509Certificate2 certificate = ca.Server();
         using TlsFiles files = TlsFiles.With(ca, certificate);
-        TlsContext context = files.Load(static s => s with { VerifyServerHostname = true });
+        TlsSource context = files.Load(static s => s with { VerifyServerHostname = true });
         (Stream near, Stream far) = await LoopbackStreams.CreateAsync();
         _transport = new ObservedStream(far);
         Task<TlsOutcome> accepting = context.ForUpgrade().RunAsync(_transport, default).AsTask();

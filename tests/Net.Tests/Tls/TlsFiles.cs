@@ -38,10 +38,10 @@ internal sealed class TlsFiles : IDisposable
 
     public TlsSettings Settings() => new() { CaFile = Path("ca.pem"), CertFile = Path("cert.pem"), KeyFile = Path("key.pem") };
 
-    public TlsContext Load(Func<TlsSettings, TlsSettings>? change = null)
+    public TlsSource Load(Func<TlsSettings, TlsSettings>? change = null)
     {
         TlsSettings settings = Settings();
-        TlsContext? context = TlsContext.TryLoad(change is null ? settings : change(settings), NullLogger.Instance, out string? error);
+        TlsSource? context = TlsSource.TryLoad(change is null ? settings : change(settings), NullLogger.Instance, out string? error);
         Assert.Null(error);
         return context!;
     }

@@ -225,7 +225,7 @@ public sealed class ProtocolSwitchTlsTests : IDisposable
     [InlineData(0x16)]
     public async Task A_server_without_certificate_closes_tls(byte first)
     {
-        TlsContext onlyCa = _files.Load(static s => s with { CertFile = "", KeyFile = "" });
+        TlsSource onlyCa = _files.Load(static s => s with { CertFile = "", KeyFile = "" });
         await using var port = new TestPort(onlyCa);
         using Socket socket = await port.ConnectAsync(first);
         await TestPort.ClosedAsync(socket);
@@ -234,7 +234,7 @@ public sealed class ProtocolSwitchTlsTests : IDisposable
     [Fact]
     public async Task Certificates_are_replaced_without_dropping_connections()
     {
-        TlsContext context = _files.Load(static s => s with { VerifyIncoming = true });
+        TlsSource context = _files.Load(static s => s with { VerifyIncoming = true });
         await using var port = new TestPort(context);
         await using SslStream old = await port.ConnectTlsAsync(certificate: _client);
         await old.WriteAsync(new byte[] { 0 });

@@ -19,7 +19,7 @@ public sealed class SingleProtocolServerTests
         using var ca = new TestCa();
         using X509Certificate2 certificate = ca.Server();
         using TlsFiles files = TlsFiles.With(ca, certificate);
-        TlsContext tls = files.Load();
+        TlsSource tls = files.Load();
         var time = new FakeTimeProvider();
         using var timers = new TimerWheel(time);
         var queue = new HandshakeQueue(maxThreads: 1, waitingMax: 10, time);

@@ -186,7 +186,7 @@ public sealed class TcpConnectionTests : IDisposable
         {
             using X509Certificate2 certificate = _ca.Server();
             using TlsFiles files = TlsFiles.With(_ca, certificate);
-            TlsContext context = files.Load(static s => s with { VerifyServerHostname = true });
+            TlsSource context = files.Load(static s => s with { VerifyServerHostname = true });
             Task<TlsOutcome> accepting = context.ForUpgrade().RunAsync(server, default).AsTask();
             near = await context.ForDatacenter("dc1").RunAsync(client, default);
             far = await accepting;

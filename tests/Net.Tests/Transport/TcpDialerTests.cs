@@ -111,9 +111,9 @@ public sealed class TcpDialerTests
         using var ca = new TestCa();
         using X509Certificate2 certificate = ca.Issue("some", [name]);
         using TlsFiles files = TlsFiles.With(ca, certificate);
-        TlsContext server = files.Load(static s => s with { VerifyIncoming = true });
+        TlsSource server = files.Load(static s => s with { VerifyIncoming = true });
         await using var port = new TestPort(server);
-        TlsContext client = files.Load(s => s with { VerifyOutgoing = outgoing, VerifyServerHostname = hostname });
+        TlsSource client = files.Load(s => s with { VerifyOutgoing = outgoing, VerifyServerHostname = hostname });
         ProtocolMode mode = outgoing ? ProtocolMode.Multiplexed : ProtocolMode.TlsInsecure;
         DialResult result = await new TcpDialer(client, pool: port.Pool).DialAsync(port.EndPoint, "dc1", mode);
         Assert.True(result.Succeeded, result.Error);

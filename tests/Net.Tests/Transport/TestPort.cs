@@ -13,7 +13,7 @@ namespace Consul.Fast.Net.Tests.Transport;
 internal sealed class TestPort : IAsyncDisposable
 {
     public TestPort(
-        TlsContext? tls = null, int limit = 0, IProtocolHandlers? handlers = null, TimeSpan? handshake = null, OpenFiles? files = null,
+        TlsSource? tls = null, int limit = 0, IProtocolHandlers? handlers = null, TimeSpan? handshake = null, OpenFiles? files = null,
         TimeProvider? time = null, IPAddress? serverAddress = null)
     {
         Timers = new TimerWheel(time);

@@ -20,7 +20,7 @@ internal sealed partial class AgentTls
     private AutoConfigCertificates? _received;
     private bool _verifiesNames;
 
-    private AgentTls(TlsContext cluster, TlsContext https, TlsContext? grpc)
+    private AgentTls(TlsSource cluster, TlsSource https, TlsSource? grpc)
     {
         Cluster = cluster;
         Https = https;
@@ -28,22 +28,22 @@ internal sealed partial class AgentTls
     }
 
     /// <summary>The context for server-to-server traffic and this agent's outgoing connections.</summary>
-    public TlsContext Cluster { get; }
+    public TlsSource Cluster { get; }
 
-    public TlsContext Https { get; }
+    public TlsSource Https { get; }
 
     /// <summary>The context for the gRPC port that uses TLS; null if there is none, or if it stays closed.</summary>
-    public TlsContext? Grpc { get; }
+    public TlsSource? Grpc { get; }
 
     /// <param name="time">The clock by which the certificates of peers must be valid; null for the system clock.</param>
     /// <exception cref="ConfigException">The files or settings cannot be used; the message has the cause.</exception>
     public static AgentTls Load(AgentConfig config, ILogger logger, TimeProvider? time = null)
     {
-        TlsContext cluster = TlsContext.TryLoad(ClusterSettings(config), logger, out string? error, time)
+        TlsSource cluster = TlsSource.TryLoad(ClusterSettings(config), logger, out string? error, time)
             ?? throw new ConfigException(error!);
         // Without an HTTPS port, the settings are validated but not logged.
         ILogger httpsLogger = config.HasHttpsPort ? logger : NullLogger.Instance;
-        TlsContext https = TlsContext.TryLoad(HttpsSettings(config), httpsLogger, out error, time) ?? throw new ConfigException(error!);
+        TlsSource https = TlsSource.TryLoad(HttpsSettings(config), httpsLogger, out error, time) ?? throw new ConfigException(error!);
         return new AgentTls(cluster, https, LoadGrpc(config, logger, time));
     }
 
@@ -79,7 +79,7 @@ internal sealed partial class AgentTls
     /// Describes the trusted CAs that are not roots and are not valid now, except those whose key also has a valid certificate.
     /// </summary>
     public IEnumerable<string> DescribeInvalidIssuers(DateTimeOffset now) =>
-        (from context in new[] { Cluster, Https, Grpc }.OfType<TlsContext>()
+        (from context in new[] { Cluster, Https, Grpc }.OfType<TlsSource>()
          let cas = context.CaCertificates
          from ca in cas
          where ca.Subject != ca.Issuer
@@ -123,18 +123,18 @@ internal sealed partial class AgentTls
                 grpc = grpc with { AutoConfigCertificates = _received };
         }
 
-        List<(TlsContext, TlsSettings)> changes = [(Cluster, cluster), (Https, https)];
+        List<(TlsSource, TlsSettings)> changes = [(Cluster, cluster), (Https, https)];
         if (Grpc is not null) changes.Add((Grpc, grpc!));
-        return TlsContext.TryReload(changes, out string? error) ? null : error;
+        return TlsSource.TryReload(changes, out string? error) ? null : error;
     }
 
     /// <summary>Unusable settings only keep the port closed. A port without a certificate is fine by default, and for peers.</summary>
-    private static TlsContext? LoadGrpc(AgentConfig config, ILogger logger, TimeProvider? time)
+    private static TlsSource? LoadGrpc(AgentConfig config, ILogger logger, TimeProvider? time)
     {
         TlsSettings settings = GrpcSettings(config);
         bool hasTlsPort = config.Ports.GrpcTls > 0 && (config.Ports.GrpcTlsIsConfigured || settings.CertFile.Length > 0);
         if (!hasTlsPort && !config.EncryptsGrpcPort) return null;
-        TlsContext? context = TlsContext.TryLoad(settings, NullLogger.Instance, out string? error, time);
+        TlsSource? context = TlsSource.TryLoad(settings, NullLogger.Instance, out string? error, time);
         if (context is not null && (context.HasCertificate || settings.AwaitsCertificate)) return context;
         if (config.AcceptsPeers && settings.CertFile.Length == 0) return null;
         LogGrpcClosed(

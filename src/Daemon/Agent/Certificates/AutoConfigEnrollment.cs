@@ -75,7 +75,7 @@ internal sealed class AutoConfigEnrollment(
     }
 
     /// <summary>Returns the certificate that was issued together with the settings.</summary>
-    public override Task<SignedResponse> FirstAsync(TlsContext tls, CancellationToken cancellation) =>
+    public override Task<SignedResponse> FirstAsync(TlsSource tls, CancellationToken cancellation) =>
         Task.FromResult(ToSignedResponse(_received));
 
     public override Task RenewedAsync(IssuedCert certificate, RpcResult<IndexedCARoots> roots) =>
@@ -159,7 +159,7 @@ internal sealed class AutoConfigEnrollment(
         return _origin.Flushed;
     }
 
-    private TlsContext LoadConfiguredTls() => AgentTls.Load(Config, NullLogger.Instance).Cluster;
+    private TlsSource LoadConfiguredTls() => AgentTls.Load(Config, NullLogger.Instance).Cluster;
 
     /// <summary>
     /// Returns whether the persisted data belongs to this node. The token and certificate are useless if the agent has been renamed.

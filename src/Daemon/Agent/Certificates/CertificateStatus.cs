@@ -20,7 +20,7 @@ internal sealed record CertificateStatus(X509Certificate2 Certificate, X509Certi
 
     /// <summary>Returns null if the context has no certificate.</summary>
     /// <param name="previous">The context's previous status, which is returned until the context is reloaded.</param>
-    public static CertificateStatus? Read(TlsContext context, CertificateStatus? previous)
+    public static CertificateStatus? Read(TlsSource context, CertificateStatus? previous)
     {
         if (context.Certificate is not { } certificate) return null;
         if (ReferenceEquals(previous?.Certificate, certificate)) return previous;

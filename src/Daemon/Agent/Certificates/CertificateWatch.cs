@@ -29,7 +29,7 @@ internal sealed class CertificateWatch(AgentTls tls, IMetrics metrics, TimeProvi
 
     private static readonly TimeSpan WarningInterval = TimeSpan.FromDays(1);
 
-    private readonly TlsContext[] _contexts = tls.Grpc is null ? [tls.Cluster, tls.Https] : [tls.Cluster, tls.Https, tls.Grpc];
+    private readonly TlsSource[] _contexts = tls.Grpc is null ? [tls.Cluster, tls.Https] : [tls.Cluster, tls.Https, tls.Grpc];
     private readonly CertificateStatus?[] _statuses = new CertificateStatus?[3];
     private readonly Dictionary<string, DateTimeOffset> _warned = new(StringComparer.Ordinal);
     private ITimer? _timer;

@@ -43,7 +43,7 @@ internal abstract class Enrollment(
     /// <summary>Returns the initial certificate and its key. Retries until a server signs it.</summary>
     /// <exception cref="OperationCanceledException">The agent is shutting down.</exception>
     /// <exception cref="ConfigException">A server's reply is unusable, and retrying would not help.</exception>
-    public virtual Task<SignedResponse> FirstAsync(TlsContext tls, CancellationToken cancellation) =>
+    public virtual Task<SignedResponse> FirstAsync(TlsSource tls, CancellationToken cancellation) =>
         RetryAsync(tls, static () => null, s_backoffMax, cancellation);
 
     /// <summary>Returns a certificate from the previous run to use until the servers issue a new one, or null if there is none.</summary>
@@ -53,7 +53,7 @@ internal abstract class Enrollment(
     /// <param name="known">Returns a server from the gossip pool, or null.</param>
     /// <inheritdoc cref="FirstAsync" path="/exception"/>
     public async Task<SignedResponse> RetryAsync(
-        TlsContext tls, Func<IPEndPoint?> known, TimeSpan maxBackoff, CancellationToken cancellation)
+        TlsSource tls, Func<IPEndPoint?> known, TimeSpan maxBackoff, CancellationToken cancellation)
     {
         var backoff = new Backoff(TimeSpan.FromSeconds(1), maxBackoff);
         TimeSpan delay = TimeSpan.Zero;
@@ -69,7 +69,7 @@ internal abstract class Enrollment(
     /// <summary>Tries each server once. If none signs the certificate, logs the errors and returns null.</summary>
     /// <param name="known">A server from the gossip pool, tried before the configured servers.</param>
     /// <inheritdoc cref="FirstAsync" path="/exception"/>
-    public async Task<SignedResponse?> TryAsync(TlsContext tls, IPEndPoint? known, CancellationToken cancellation)
+    public async Task<SignedResponse?> TryAsync(TlsSource tls, IPEndPoint? known, CancellationToken cancellation)
     {
         using SigningKey key = SigningKey.Create();
         string datacenter = Config.Node.Datacenter;

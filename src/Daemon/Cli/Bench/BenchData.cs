@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Text;
+using Consul.Fast.Net.Tasks;
 
 namespace Consul.Fast.Daemon.Cli.Bench;
 
@@ -165,7 +166,7 @@ internal sealed class BenchData
     private async Task SendHeartbeatsAsync()
     {
         // The next heartbeat replaces a failed one. The workload reports the cluster's errors.
-        for (long beat = 1; await Task.WhenAny(_removing.Task, Task.Delay(s_heartbeat)) != _removing.Task; beat++)
+        for (long beat = 1; !await _removing.Task.EndsWithinAsync(s_heartbeat); beat++)
             await WriteMarkerAsync(beat);
     }
 

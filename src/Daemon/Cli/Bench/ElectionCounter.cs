@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Net.Tasks;
 
 namespace Consul.Fast.Daemon.Cli.Bench;
 
@@ -16,7 +17,7 @@ internal sealed class ElectionCounter(BenchTarget target, Action observed)
     {
         long elections = await PollAsync();
         Task<BenchResult> running = step();
-        while (await Task.WhenAny(running, Task.Delay(s_interval)) != running) elections += await PollAsync();
+        while (!await running.EndsWithinAsync(s_interval)) elections += await PollAsync();
         BenchResult result = await running;
         // A workload that reads the Raft term also sees a leader that was reelected between two polls.
         return result with { Elections = Math.Max(elections + await PollAsync(), result.Elections ?? 0) };

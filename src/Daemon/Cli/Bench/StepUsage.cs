@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Consul.Fast.Net.Tasks;
 
 namespace Consul.Fast.Daemon.Cli.Bench;
 
@@ -30,7 +31,7 @@ internal sealed record StepUsage(TimeSpan Elapsed, TimeSpan OwnCpu, TimeSpan Own
         while (!running.IsCompleted)
         {
             long probe = Stopwatch.GetTimestamp();
-            await Task.WhenAny(running, Task.Delay(s_probeInterval));
+            await running.EndsWithinAsync(s_probeInterval);
             TimeSpan late = Stopwatch.GetElapsedTime(probe) - s_probeInterval;
             if (late > s_probeTolerance) delay += late;
         }

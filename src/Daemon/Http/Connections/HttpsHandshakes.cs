@@ -6,7 +6,7 @@ namespace Consul.Fast.Daemon.Http;
 
 /// <summary>Performs the TLS handshakes of HTTPS connections, each with the certificates that are current. Thread safe.</summary>
 /// <param name="limit">The handshake timeout; zero means no limit.</param>
-internal sealed class HttpsHandshakes(TlsContext tls, TimeSpan limit, ILogger logger)
+internal sealed class HttpsHandshakes(TlsSource tls, TimeSpan limit, ILogger logger)
 {
     /// <summary>
     /// The handshake timeout for a client over the connection limit, which gets the 429 response only if it is fast enough.

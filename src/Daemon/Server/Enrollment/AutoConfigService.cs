@@ -23,7 +23,7 @@ namespace Consul.Fast.Daemon.Server.Enrollment;
 /// The <c>AutoConfig</c> RPC endpoint, through which the leader gives a client agent everything it needs to join the cluster. Thread safe.
 /// </summary>
 internal sealed class AutoConfigService(
-    AgentConfig config, LeaderCaller leader, AclContext acl, ConnectCaService ca, IGossipPool lan, TlsContext tls)
+    AgentConfig config, LeaderCaller leader, AclContext acl, ConnectCaService ca, IGossipPool lan, TlsSource tls)
 {
     private static readonly TimeSpan s_roleTtl = KeyDefaults.Duration("acl.role_ttl");
 

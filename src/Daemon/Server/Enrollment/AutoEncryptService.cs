@@ -9,7 +9,7 @@ namespace Consul.Fast.Daemon.Server.Enrollment;
 /// <summary>The <c>AutoEncrypt</c> RPC endpoint, through which a client agent gets its first certificate. Thread safe.</summary>
 /// <param name="services">Signs certificates and reads the roots, forwarding to the leader if needed.</param>
 /// <param name="tls">Supplies the CA certificates that verify the servers.</param>
-internal sealed class AutoEncryptService(AgentConfig config, RpcServices services, TlsContext tls)
+internal sealed class AutoEncryptService(AgentConfig config, RpcServices services, TlsSource tls)
 {
     private const string NotAllowed = "AutoEncrypt.AllowTLS must be enabled in order to use this endpoint";
 

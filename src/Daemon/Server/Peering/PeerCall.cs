@@ -73,12 +73,12 @@ internal sealed class PeerCall : IAsyncDisposable
         await _connection.DisposeAsync();
     }
 
-    private static TlsContext? LoadRoots(PeerContext context, ClusterPeering dialer, out string? error)
+    private static TlsSource? LoadRoots(PeerContext context, ClusterPeering dialer, out string? error)
     {
         try
         {
             TlsSettings settings = context.CreateTlsSettings(new AutoConfigCertificates("", "", dialer.PeerCaPems ?? [], []));
-            return TlsContext.TryLoad(settings, NullLogger.Instance, out error);
+            return TlsSource.TryLoad(settings, NullLogger.Instance, out error);
         }
         catch (CryptographicException ex)
         {

@@ -117,7 +117,7 @@ internal sealed class PeeringCertificate(PeerContext context, RpcServices servic
         RpcResult<string> signed = await SignAsync(csr);
         if (signed.Error is { } unsigned) return unsigned;
         TlsSettings settings = context.CreateTlsSettings(new AutoConfigCertificates(signed.Value, key.Export(), [], []));
-        if (TlsContext.TryLoad(settings, NullLogger.Instance, out string? error) is not { } tls) return error;
+        if (TlsSource.TryLoad(settings, NullLogger.Instance, out string? error) is not { } tls) return error;
         // During a rotation, the new root is published shortly before it signs.
         if (CertificateChains.Build([tls.Certificate!, .. tls.Intermediates], CertificateChains.Parse(root.RootCert, "the root")) is [])
             return "the certificate is not from the active root";
@@ -147,7 +147,7 @@ internal sealed class PeeringCertificate(PeerContext context, RpcServices servic
     }
 
     /// <param name="RootId">The root that was active when the certificate was requested.</param>
-    private sealed record Leaf(TlsContext Tls, string TrustDomain, string RootId, DateTimeOffset Start, DateTimeOffset Expiry)
+    private sealed record Leaf(TlsSource Tls, string TrustDomain, string RootId, DateTimeOffset Start, DateTimeOffset Expiry)
     {
         public DateTimeOffset RenewAt => Start + ((Expiry - Start) / 2);
     }

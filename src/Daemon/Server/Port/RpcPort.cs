@@ -47,7 +47,7 @@ internal sealed class RpcPort : IProtocolHandlers, IAsyncDisposable
         ServerRaft raft,
         GrpcServer grpc,
         ReplyBudget replies,
-        TlsContext tls,
+        TlsSource tls,
         TimerWheel timers,
         IMetrics metrics,
         ILoggerFactory loggers)

@@ -23,7 +23,7 @@ namespace Consul.Fast.Daemon.Server.Recovery;
 /// pool. Works without a leader. Thread safe.
 /// </summary>
 internal sealed class ServerSurvey(
-    IServerContext server, AgentConfig config, LocalPool lan, RpcPool pool, TlsContext tls, ClusterIdentity cluster,
+    IServerContext server, AgentConfig config, LocalPool lan, RpcPool pool, TlsSource tls, ClusterIdentity cluster,
     CertificateAuthority ca, ConfigEntryBootstrap bootstrap, StateLevelGate levels, SnapshotSchedule schedule)
 {
     /// <summary>

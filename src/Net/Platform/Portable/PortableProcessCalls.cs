@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Consul.Fast.Net.Tasks;
 
 namespace Consul.Fast.Net.Platform.Portable;
 
@@ -62,7 +63,7 @@ internal sealed class PortableProcessCalls : IProcessCalls
             if (await Task.WhenAny(group.Exited, signal).ConfigureAwait(false) == signal)
             {
                 if (await signal.ConfigureAwait(false) == PosixSignal.SIGINT)
-                    await Task.WhenAny(group.Exited, Task.Delay(s_interruptGrace)).ConfigureAwait(false);
+                    await group.Exited.EndsWithinAsync(s_interruptGrace).ConfigureAwait(false);
                 group.Kill();
             }
 

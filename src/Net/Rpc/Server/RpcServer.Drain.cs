@@ -1,3 +1,4 @@
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Net.Yamux;
 
 namespace Consul.Fast.Net.Rpc;
@@ -45,7 +46,7 @@ public sealed partial class RpcServer
         while (isInUse && !timeout.IsCompleted)
         {
             _hasNewRequests = false;
-            await Task.WhenAny(Task.Delay(s_drainInterval, _time), timeout).ConfigureAwait(false);
+            await timeout.WaitAtMostAsync(s_drainInterval, _time, CancellationToken.None);
             Advance(DrainPhase.Rejecting);
             isInUse = _hasNewRequests || CountRepliesDue() > 0;
         }

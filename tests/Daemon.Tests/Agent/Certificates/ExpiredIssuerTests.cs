@@ -59,7 +59,7 @@ public sealed class ExpiredIssuerTests : IDisposable
         foreach (SslStream stream in outcomes.Select(static outcome => outcome.Stream).OfType<SslStream>()) await stream.DisposeAsync();
         return outcomes[0].Failure;
 
-        static TlsContext Load(AgentConfig config) => AgentTls.Load(config, NullLogger.Instance).Cluster;
+        static TlsSource Load(AgentConfig config) => AgentTls.Load(config, NullLogger.Instance).Cluster;
     }
 
     /// <summary>Configures a server that presents a certificate of the issuer, followed by the issuer's own.</summary>

@@ -143,7 +143,7 @@ public sealed class HttpsSessionTests : IDisposable
     [Fact]
     public async Task Reloaded_verification_applies_to_the_next_connection()
     {
-        TlsContext tls = _files.Load();
+        TlsSource tls = _files.Load();
         await using HttpTestServer server = await StartAsync(tls);
         using X509Certificate2 certificate = _ca.Client();
         Assert.True(await IsServedAsync(server));
@@ -286,7 +286,7 @@ public sealed class HttpsSessionTests : IDisposable
         return stream;
     }
 
-    private Task<HttpTestServer> StartAsync(TlsContext? tls = null, HttpOptions? options = null)
+    private Task<HttpTestServer> StartAsync(TlsSource? tls = null, HttpOptions? options = null)
     {
         var listener = new HttpListenAddress { EndPoint = new IPEndPoint(IPAddress.Loopback, 0), IsEncrypted = true };
         options ??= new HttpOptions { Limits = new() { HttpsHandshakeTimeout = Until.Deadline } };

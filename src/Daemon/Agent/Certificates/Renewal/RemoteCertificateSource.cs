@@ -18,7 +18,7 @@ namespace Consul.Fast.Daemon.Agent.Certificates.Renewal;
 /// certificate may have expired. Used by one loop at a time.
 /// </summary>
 internal sealed class RemoteCertificateSource(
-    AgentConfig config, IMembership lan, TlsContext tls, Func<string> token, INetwork network, TimerWheel timers, ILogger logger)
+    AgentConfig config, IMembership lan, TlsSource tls, Func<string> token, INetwork network, TimerWheel timers, ILogger logger)
     : ICertificateSource
 {
     private const double RenewalsPerSecond = 100;
@@ -37,7 +37,7 @@ internal sealed class RemoteCertificateSource(
     public async Task<CaHistory?> FetchHistoryAsync(ActiveCredentials current, CancellationToken cancellation)
     {
         if (FindServers(version => version > current.Version) is not { Length: > 0 } servers) return null;
-        return await CallAsync(servers, TlsContext.None, RenewalMethods.History, new CaHistoryRequest(current.Version), Read, cancellation);
+        return await CallAsync(servers, TlsSource.None, RenewalMethods.History, new CaHistoryRequest(current.Version), Read, cancellation);
 
         CaHistory Read(string pem)
         {
@@ -82,7 +82,7 @@ internal sealed class RemoteCertificateSource(
 
     /// <summary>Tries each server once, until one sends a reply that <paramref name="read"/> accepts.</summary>
     private async Task<T> CallAsync<TRequest, T>(
-        ServerTags[] servers, TlsContext context, InsecureMethod<TRequest, string> method, TRequest request, Func<string, T> read,
+        ServerTags[] servers, TlsSource context, InsecureMethod<TRequest, string> method, TRequest request, Func<string, T> read,
         CancellationToken cancellation)
     {
         var dialer = new RpcDialer(ServerDialers.Create(config, context, network));

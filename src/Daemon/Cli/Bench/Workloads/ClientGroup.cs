@@ -22,7 +22,7 @@ internal sealed class ClientGroup : IAsyncDisposable
     private static readonly TimeSpan s_termTimeout = TimeSpan.FromSeconds(10);
 
     private readonly ClientGroupSettings _settings;
-    private readonly TlsContext? _tls;
+    private readonly TlsSource? _tls;
 
     /// <summary>One for each source address.</summary>
     private readonly RpcPool[] _pools;
@@ -37,7 +37,7 @@ internal sealed class ClientGroup : IAsyncDisposable
         _settings = settings;
         if (settings.Tls is not null) PlatformTls.ReleaseIdleBuffers();
         _tls = settings.Tls is null ? null
-            : TlsContext.TryLoad(settings.Tls, NullLogger.Instance, out string? error) ?? throw new CallFailedException(error!);
+            : TlsSource.TryLoad(settings.Tls, NullLogger.Instance, out string? error) ?? throw new CallFailedException(error!);
         _pools = settings.Sources.Count == 0 ? [CreatePool()] : [.. settings.Sources.Select(CreatePool)];
     }
 

@@ -8,13 +8,13 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Net.Tests.Tls;
 
-public sealed class TlsContextTests : IDisposable
+public sealed class TlsSourceTests : IDisposable
 {
     private readonly TestCa _ca = new();
     private readonly X509Certificate2 _certificate;
     private readonly TlsFiles _files;
 
-    public TlsContextTests()
+    public TlsSourceTests()
     {
         _certificate = _ca.Server();
         _files = TlsFiles.With(_ca, _certificate);
@@ -30,17 +30,17 @@ public sealed class TlsContextTests : IDisposable
     [Fact]
     public void Empty_context_has_all_TLS_features_disabled()
     {
-        Assert.False(TlsContext.None.HasCertificate);
-        Assert.False(TlsContext.None.IsMutualCapable);
-        Assert.False(TlsContext.None.VerifiesIncoming);
-        Assert.False(TlsContext.None.DialsTls);
-        Assert.False(TlsContext.None.DemandsServersForRaft);
+        Assert.False(TlsSource.None.HasCertificate);
+        Assert.False(TlsSource.None.IsMutualCapable);
+        Assert.False(TlsSource.None.VerifiesIncoming);
+        Assert.False(TlsSource.None.DialsTls);
+        Assert.False(TlsSource.None.DemandsServersForRaft);
     }
 
     [Fact]
     public void Verify_settings_take_effect()
     {
-        TlsContext plain = _files.Load();
+        TlsSource plain = _files.Load();
         Assert.True(plain.HasCertificate && plain.IsMutualCapable);
         Assert.False(plain.VerifiesIncoming || plain.DialsTls || plain.DemandsServersForRaft);
         Assert.True(_files.Load(static s => s with { VerifyIncoming = true }).VerifiesIncoming);
@@ -86,7 +86,7 @@ public sealed class TlsContextTests : IDisposable
         Fails(all with { KeyFile = otherKey }, "Failed to load cert/key pair: tls: private key does not match public key "
             + "(cert_file and key_file belong to different certificates)");
         string broken = _files.Write("broken.pem", "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n");
-        TlsContext? context = TlsContext.TryLoad(all with { KeyFile = broken }, NullLogger.Instance, out string? error);
+        TlsSource? context = TlsSource.TryLoad(all with { KeyFile = broken }, NullLogger.Instance, out string? error);
         Assert.Null(context);
         Assert.StartsWith("Failed to load cert/key pair: tls: ", error, StringComparison.Ordinal);
     }
@@ -101,7 +101,7 @@ public sealed class TlsContextTests : IDisposable
         File.WriteAllText(Path.Combine(directory, "one.pem"), "a comment\n" + _ca.Pem + TlsFiles.GetKey(_certificate));
         string below = Directory.CreateDirectory(Path.Combine(directory, "below")).FullName;
         File.WriteAllText(Path.Combine(below, "two.pem"), "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n" + second.Pem);
-        Assert.NotNull(TlsContext.TryLoad(settings, NullLogger.Instance, out string? error));
+        Assert.NotNull(TlsSource.TryLoad(settings, NullLogger.Instance, out string? error));
         Assert.Null(error);
         string removed = _files.Path("gone");
         Fails(settings with { CaPath = removed }, $"lstat {removed}: no such file or directory (correct ca_path)");
@@ -111,7 +111,7 @@ public sealed class TlsContextTests : IDisposable
     public void Certificate_without_a_key_is_ignored_with_a_warning()
     {
         var logger = new RecordingLogger();
-        TlsContext context = TlsContext.TryLoad(_files.Settings() with { KeyFile = "" }, logger, out _)!;
+        TlsSource context = TlsSource.TryLoad(_files.Settings() with { KeyFile = "" }, logger, out _)!;
         Assert.False(context.HasCertificate);
         Assert.Contains(logger.Lines, static line => line.Contains("Only one of cert_file and key_file"));
     }
@@ -119,7 +119,7 @@ public sealed class TlsContextTests : IDisposable
     [Fact]
     public void A_reload_that_fails_changes_nothing()
     {
-        TlsContext context = _files.Load();
+        TlsSource context = _files.Load();
         SslStreamCertificateContext? before = context.ForUpgrade().Server!.ServerCertificateContext;
         Assert.False(context.TryReload(context.Settings with { MinVersion = "old", VerifyIncoming = true }, out string? error));
         Assert.StartsWith("TLSMinVersion", error, StringComparison.Ordinal);
@@ -133,7 +133,7 @@ public sealed class TlsContextTests : IDisposable
     [Fact]
     public void A_reload_changes_settings_too()
     {
-        TlsContext context = _files.Load();
+        TlsSource context = _files.Load();
         Assert.True(context.TryReload(context.Settings with { VerifyIncoming = true, MinVersion = "tls13" }, out string? error), error);
         Assert.True(context.VerifiesIncoming);
         Assert.True(context.ForUpgrade().Server!.ClientCertificateRequired);
@@ -143,12 +143,12 @@ public sealed class TlsContextTests : IDisposable
     [Fact]
     public void Multiple_contexts_reload_atomically()
     {
-        TlsContext first = _files.Load(), second = _files.Load();
-        Assert.False(TlsContext.TryReload(
+        TlsSource first = _files.Load(), second = _files.Load();
+        Assert.False(TlsSource.TryReload(
             [(first, first.Settings with { VerifyIncoming = true }), (second, second.Settings with { MinVersion = "old" })], out string? error));
         Assert.StartsWith("TLSMinVersion", error, StringComparison.Ordinal);
         Assert.False(first.VerifiesIncoming);
-        Assert.True(TlsContext.TryReload([(first, first.Settings with { VerifyIncoming = true }), (second, second.Settings)], out _));
+        Assert.True(TlsSource.TryReload([(first, first.Settings with { VerifyIncoming = true }), (second, second.Settings)], out _));
         Assert.True(first.VerifiesIncoming);
     }
 
@@ -158,7 +158,7 @@ public sealed class TlsContextTests : IDisposable
         string directory = Directory.CreateDirectory(_files.Path("authorities")).FullName;
         string ca = Path.Combine(directory, "one.pem");
         File.WriteAllText(ca, _ca.Pem);
-        TlsContext context = _files.Load(s => s with { CaFile = "", CaPath = directory });
+        TlsSource context = _files.Load(s => s with { CaFile = "", CaPath = directory });
         Assert.False(context.HaveFilesChanged(out string before));
         foreach (string path in (string[])[_files.Path("cert.pem"), _files.Path("key.pem"), ca])
         {
@@ -188,7 +188,7 @@ public sealed class TlsContextTests : IDisposable
     public void SNI_is_sent_only_with_hostname_verification()
     {
         Assert.Equal("", _files.Load(static s => s with { VerifyOutgoing = true }).ForDatacenter("dc2").Client!.TargetHost);
-        TlsContext strict = _files.Load(static s => s with { VerifyServerHostname = true, Domain = "corp.example." });
+        TlsSource strict = _files.Load(static s => s with { VerifyServerHostname = true, Domain = "corp.example." });
         Assert.Equal("server.dc2.corp.example", strict.ForDatacenter("dc2").Client!.TargetHost);
     }
 
@@ -197,7 +197,7 @@ public sealed class TlsContextTests : IDisposable
     [InlineData("tls13", "tls12", SslProtocols.Tls13)]
     public async Task TLS_version_is_negotiated(string ours, string theirs, SslProtocols agreed)
     {
-        TlsContext server = _files.Load(s => s with { MinVersion = theirs });
+        TlsSource server = _files.Load(s => s with { MinVersion = theirs });
         TlsOutcome outcome = await MeetAsync(server, _files.Load(s => s with { MinVersion = ours }));
         Assert.Equal(agreed, outcome.Info!.Protocol);
         await outcome.Stream!.DisposeAsync();
@@ -206,7 +206,7 @@ public sealed class TlsContextTests : IDisposable
     [Fact]
     public async Task Cipher_suites_do_not_apply_to_TLS_1_3()
     {
-        TlsContext listed = _files.Load(static s => s with { CipherSuites = ["TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384"] });
+        TlsSource listed = _files.Load(static s => s with { CipherSuites = ["TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384"] });
         TlsOutcome outcome = await MeetAsync(listed, _files.Load(static s => s with { VerifyOutgoing = true }));
         Assert.Equal(SslProtocols.Tls13, outcome.Info!.Protocol);
         await outcome.Stream!.DisposeAsync();
@@ -257,11 +257,11 @@ public sealed class TlsContextTests : IDisposable
 
     private static void Fails(TlsSettings settings, string text)
     {
-        Assert.Null(TlsContext.TryLoad(settings, NullLogger.Instance, out string? error));
+        Assert.Null(TlsSource.TryLoad(settings, NullLogger.Instance, out string? error));
         Assert.Equal(text, error);
     }
 
     /// <summary>Runs a handshake over a loopback socket and returns the client's outcome.</summary>
-    private static Task<TlsOutcome> MeetAsync(TlsContext server, TlsContext client) =>
+    private static Task<TlsOutcome> MeetAsync(TlsSource server, TlsSource client) =>
         Meeting.GetAsync(server.ForUpgrade(), client.ForDatacenter("dc1"));
 }

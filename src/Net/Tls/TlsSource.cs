@@ -13,7 +13,7 @@ namespace Consul.Fast.Net.Tls;
 /// Session resumption is disabled wherever certificates are verified, because it would skip verification and keep accepting CAs that a
 /// reload removed. Connections are long-lived, so this costs little.
 /// </remarks>
-public sealed class TlsContext
+public sealed class TlsSource
 {
     private static readonly List<SslApplicationProtocol> s_web = [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11];
 
@@ -21,7 +21,7 @@ public sealed class TlsContext
     private readonly TimeProvider _time;
     private volatile TlsMaterial _material;
 
-    private TlsContext(TlsMaterial material, ILogger logger, TimeProvider time)
+    private TlsSource(TlsMaterial material, ILogger logger, TimeProvider time)
     {
         _material = material;
         _logger = logger;
@@ -30,7 +30,7 @@ public sealed class TlsContext
     }
 
     /// <summary>A context without certificates or verification, for dialing a server whose identity does not matter yet.</summary>
-    public static TlsContext None { get; } = TryLoad(new TlsSettings(), NullLogger.Instance, out _)!;
+    public static TlsSource None { get; } = TryLoad(new TlsSettings(), NullLogger.Instance, out _)!;
 
     public TlsSettings Settings => _material.Settings;
 
@@ -79,11 +79,11 @@ public sealed class TlsContext
 
     /// <summary>Loads the certificates. Returns null with an error if the files or settings are invalid.</summary>
     /// <param name="time">The clock by which the certificates of peers must be valid; null for the system clock.</param>
-    public static TlsContext? TryLoad(TlsSettings settings, ILogger logger, out string? error, TimeProvider? time = null)
+    public static TlsSource? TryLoad(TlsSettings settings, ILogger logger, out string? error, TimeProvider? time = null)
     {
         ArgumentNullException.ThrowIfNull(settings);
         return TlsMaterial.TryLoad(settings, out TlsMaterial? material, out error)
-            ? new TlsContext(material!, logger, time ?? TimeProvider.System) : null;
+            ? new TlsSource(material!, logger, time ?? TimeProvider.System) : null;
     }
 
     /// <summary>Reloads the files. If they are unusable, returns false with an error and keeps the previous certificates.</summary>
@@ -93,12 +93,12 @@ public sealed class TlsContext
     public bool TryReload(TlsSettings settings, out string? error) => TryReload([(this, settings)], out error);
 
     /// <summary>Reloads several contexts. If the files or settings of any are invalid, none is changed.</summary>
-    public static bool TryReload(IReadOnlyList<(TlsContext Context, TlsSettings Settings)> changes, out string? error)
+    public static bool TryReload(IReadOnlyList<(TlsSource Context, TlsSettings Settings)> changes, out string? error)
     {
         ArgumentNullException.ThrowIfNull(changes);
         error = null;
         var loaded = new List<TlsMaterial>(changes.Count);
-        foreach ((TlsContext context, TlsSettings settings) in changes)
+        foreach ((TlsSource context, TlsSettings settings) in changes)
         {
             if (!TlsMaterial.TryLoad(settings, out TlsMaterial? material, out error))
             {
