@@ -39,7 +39,7 @@ public sealed partial class LeftoverTests
     {
         Assert.Single(Unimplemented(SourceFile.Create("X.cs", "class C { void M() => throw new NotImplementedException(); }")));
         Assert.Single(Promises(SourceFile.Create("X.cs", "// TODO: later\nclass C { string s = \"TODO\"; }")));
-        Assert.Single(NeverDisposed(SourceFile.Create("X.cs", "class ATests : IAsyncDisposable; class Bed : IAsyncDisposable;")));
+        Assert.Single(NeverDisposed(SourceFile.Create("X.cs", "class A : IAsyncLifetime, IDisposable; class B : IDisposable;")));
         Assert.Matches(OutsidePath(), "cd /home/me/src");
         Assert.DoesNotMatch(OutsidePath(), "Path /v1/home/one");
     }
@@ -51,9 +51,10 @@ public sealed partial class LeftoverTests
 
     private static IEnumerable<string> NeverDisposed(SourceFile file) =>
         from type in file.Tree.DescendantNodes().OfType<ClassDeclarationSyntax>()
-        where type.Identifier.Text.EndsWith("Tests", StringComparison.Ordinal)
-        where type.BaseList?.Types.Any(static name => name.ToString() == nameof(IAsyncDisposable)) == true
-        select file.At(type, $"never disposed: derive it from {nameof(AsyncDisposableTest)}");
+        let bases = type.BaseList?.Types.Select(static name => name.ToString()).ToArray() ?? []
+        where bases.Contains(nameof(IAsyncLifetime)) && bases.Contains(nameof(IDisposable))
+        where !type.DescendantNodes().OfType<InvocationExpressionSyntax>().Any(static call => call.ToString() == "Dispose()")
+        select file.At(type, "xunit calls only DisposeAsync, which must call Dispose");
 
     private static IEnumerable<string> Promises(SourceFile file) =>
         from trivia in file.Tree.DescendantTrivia()

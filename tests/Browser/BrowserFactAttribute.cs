@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Consul.Fast.Browser.Tests;
 
 /// <summary>
@@ -7,7 +9,8 @@ namespace Consul.Fast.Browser.Tests;
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class BrowserFactAttribute : FactAttribute
 {
-    public BrowserFactAttribute() => Skip = SkipReason;
+    public BrowserFactAttribute([CallerFilePath] string? file = null, [CallerLineNumber] int line = -1)
+        : base(file, line) => Skip = SkipReason;
 
     internal static string? SkipReason => Chromium.IsInstalled || Environment.GetEnvironmentVariable("CONSUL_FAST_REQUIRE_PEERS") == "1"
         ? null
@@ -18,5 +21,6 @@ public sealed class BrowserFactAttribute : FactAttribute
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class BrowserTheoryAttribute : TheoryAttribute
 {
-    public BrowserTheoryAttribute() => Skip = BrowserFactAttribute.SkipReason;
+    public BrowserTheoryAttribute([CallerFilePath] string? file = null, [CallerLineNumber] int line = -1)
+        : base(file, line) => Skip = BrowserFactAttribute.SkipReason;
 }

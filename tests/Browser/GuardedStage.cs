@@ -15,7 +15,7 @@ public sealed class GuardedStage : IAsyncLifetime
 
     internal string Root => $"http://{Agent.HttpAddress}/ui/";
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         if (BrowserFactAttribute.SkipReason is not null) return;
         Agent = await Agent.StartAsync(new AgentOptions
@@ -30,10 +30,10 @@ public sealed class GuardedStage : IAsyncLifetime
         Reader = (await PutAsync("acl/token", """{"Description":"reader","Policies":[{"Name":"readers"}]}""")).GetProperty("SecretID").GetString()!;
     }
 
-    public Task DisposeAsync()
+    public ValueTask DisposeAsync()
     {
         Agent?.Dispose();
-        return Task.CompletedTask;
+        return default;
     }
 
     internal async Task<JsonElement> PutAsync(string path, string body) => (await Agent.Api.Put($"/v1/{path}?token={Master}", body)).Expect(200).Json;

@@ -15,7 +15,7 @@ public sealed class Stage : IAsyncLifetime
 
     internal string Root => $"http://{Agent.HttpAddress}/ui/";
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         if (BrowserFactAttribute.SkipReason is not null) return;
         Task<Chromium> browser = Chromium.StartAsync();
@@ -38,7 +38,7 @@ public sealed class Stage : IAsyncLifetime
         await Keys(("config/db", "{\n  \"host\": \"a\"\n}\n"), ("config/web/port", "80"), ("motd", "Hello"), ("config/markup", Markup));
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         if (Browser is not null) await Browser.DisposeAsync();
         Agent?.Dispose();

@@ -1,6 +1,5 @@
 using Consul.Fast.Chaos.Tests.Lab;
 using Consul.Fast.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Consul.Fast.Chaos.Tests;
 

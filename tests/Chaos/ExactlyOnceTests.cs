@@ -3,7 +3,6 @@ using System.Text;
 using System.Text.Json;
 using Consul.Fast.Chaos.Tests.Lab;
 using Consul.Fast.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Consul.Fast.Chaos.Tests;
 

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Consul.Fast.Chaos.Tests.Lab;
 
 namespace Consul.Fast.Chaos.Tests;
@@ -9,12 +10,14 @@ namespace Consul.Fast.Chaos.Tests;
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class LabFactAttribute : FactAttribute
 {
-    public LabFactAttribute() => Skip = LabMachine.SkipReason;
+    public LabFactAttribute([CallerFilePath] string? file = null, [CallerLineNumber] int line = -1)
+        : base(file, line) => Skip = LabMachine.SkipReason;
 }
 
 /// <summary>The theory counterpart of <c>LabFactAttribute</c>.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class LabTheoryAttribute : TheoryAttribute
 {
-    public LabTheoryAttribute() => Skip = LabMachine.SkipReason;
+    public LabTheoryAttribute([CallerFilePath] string? file = null, [CallerLineNumber] int line = -1)
+        : base(file, line) => Skip = LabMachine.SkipReason;
 }

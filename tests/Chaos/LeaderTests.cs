@@ -4,7 +4,6 @@ using Consul.Fast.Chaos.Tests.Checks;
 using Consul.Fast.Chaos.Tests.Lab;
 using Consul.Fast.Chaos.Tests.Load;
 using Consul.Fast.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Consul.Fast.Chaos.Tests;
 

@@ -3,7 +3,6 @@ using Consul.Fast.Chaos.Tests.Checks;
 using Consul.Fast.Chaos.Tests.Lab;
 using Consul.Fast.Chaos.Tests.Load;
 using Consul.Fast.Chaos.Tests.Nemesis;
-using Xunit.Abstractions;
 
 namespace Consul.Fast.Chaos.Tests;
 

@@ -1,2 +1,2 @@
 // Many tests wait for real timeouts, so one test per core would leave the cores idle.
-[assembly: CollectionBehavior(MaxParallelThreads = 3)]
+[assembly: Xunit.v3.Parallelization(MaxThreads = 3)]

@@ -198,7 +198,7 @@ public sealed class ConnectionTests : IDisposable
         });
         var options = new ConsulAgentOptions { Address = $"https://{address}:8501", CaFile = ca, TlsServerName = "agent.test" };
         ConsulAgentException error = await Assert.ThrowsAsync<ConsulAgentException>(() => GetLeaderAsync(options));
-        Assert.Contains("CN=agent is valid only from", error.Message, StringComparison.Ordinal);
+        Assert.Contains("NotTimeValid", error.Message, StringComparison.Ordinal);
     }
 
     private static AgentSettings Resolve(ConsulAgentOptions options, string variables, string settings = "") => new(

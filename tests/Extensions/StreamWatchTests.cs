@@ -16,7 +16,7 @@ public sealed class StreamWatchTests : IAsyncLifetime, IDisposable
     private ScriptedAgent _agent = null!;
     private Exchange _first = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _agent = await ScriptedAgent.StartAsync();
         _options.Address = _agent.Address;
@@ -27,10 +27,11 @@ public sealed class StreamWatchTests : IAsyncLifetime, IDisposable
         await loading;
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _configuration.Dispose();
         await _agent.DisposeAsync();
+        Dispose();
     }
 
     public void Dispose() => _log.Dispose();

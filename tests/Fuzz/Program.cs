@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Runtime.InteropServices;
 using Consul.Fast.Fuzz.Engine;
 using Consul.Fast.Fuzz.Targets;
+using Xunit.Runner.InProc.SystemConsole;
 
 namespace Consul.Fast.Fuzz;
 
@@ -28,6 +29,9 @@ internal static class Program
                 return Worker.Run(folder, targets.Split(','));
             case [Replay.Command, .. var files]:
                 return Replay.Run(files);
+            // The options of the test runner.
+            case [['-' or '@', ..] and not ("-h" or "--help"), ..]:
+                return await ConsoleRunner.Run(args);
             default:
                 await Console.Error.WriteLineAsync($"{Usage}\n\nTargets: {string.Join(", ", TargetList.Names)}");
                 return 2;

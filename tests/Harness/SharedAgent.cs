@@ -5,11 +5,11 @@ public sealed class SharedAgent : IAsyncLifetime
 {
     internal Agent Agent { get; private set; } = null!;
 
-    public async Task InitializeAsync() => Agent = await Agent.StartRegisteredAsync();
+    public async ValueTask InitializeAsync() => Agent = await Agent.StartRegisteredAsync();
 
-    public Task DisposeAsync()
+    public ValueTask DisposeAsync()
     {
         Agent.Dispose();
-        return Task.CompletedTask;
+        return default;
     }
 }

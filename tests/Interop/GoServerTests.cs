@@ -16,7 +16,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Consul.Fast.Interop.Tests;
 
 /// <summary>Tests the agent's RPC client against a Go server built on Consul's transport libraries.</summary>
-public sealed class GoServerTests : AsyncDisposableTest
+public sealed class GoServerTests : IAsyncDisposable
 {
     private const int LargeValue = 5 * 1024 * 1024;
     private const int CallsAtOnce = 300;
@@ -41,7 +41,7 @@ public sealed class GoServerTests : AsyncDisposableTest
             new RemoteSnapshots(new SnapshotCaller(dialer, "dc1"), _servers, limiter));
     }
 
-    public override async ValueTask DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _pool.DisposeAsync();
         _timers.Dispose();

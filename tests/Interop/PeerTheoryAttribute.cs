@@ -1,5 +1,5 @@
-using Xunit.Abstractions;
-using Xunit.Sdk;
+using System.Runtime.CompilerServices;
+using Xunit.v3;
 
 namespace Consul.Fast.Interop.Tests;
 
@@ -8,38 +8,34 @@ namespace Consul.Fast.Interop.Tests;
 /// <c>CONSUL_FAST_REQUIRE_PEERS=1</c> is set, in which case it runs and fails.
 /// </summary>
 [AttributeUsage(AttributeTargets.Method)]
-[TraitDiscoverer(PeerTraitDiscoverer.TypeName, PeerTraitDiscoverer.AssemblyName)]
 public sealed class PeerTheoryAttribute : TheoryAttribute, ITraitAttribute
 {
-    public PeerTheoryAttribute(string peer)
+    public PeerTheoryAttribute(string peer, [CallerFilePath] string? file = null, [CallerLineNumber] int line = -1)
+        : base(file, line)
     {
         Peer = peer;
         Skip = Peers.SkipReason(peer);
     }
 
     public string Peer { get; }
+
+    /// <summary>A suite can select the test by this trait.</summary>
+    public IReadOnlyCollection<KeyValuePair<string, string>> GetTraits() => [new("Peer", Peer)];
 }
 
 /// <summary>Marks a fact that needs a third-party program. Skipped under the same conditions as <c>PeerTheoryAttribute</c>.</summary>
 [AttributeUsage(AttributeTargets.Method)]
-[TraitDiscoverer(PeerTraitDiscoverer.TypeName, PeerTraitDiscoverer.AssemblyName)]
 public sealed class PeerFactAttribute : FactAttribute, ITraitAttribute
 {
-    public PeerFactAttribute(string peer)
+    public PeerFactAttribute(string peer, [CallerFilePath] string? file = null, [CallerLineNumber] int line = -1)
+        : base(file, line)
     {
         Peer = peer;
         Skip = Peers.SkipReason(peer);
     }
 
     public string Peer { get; }
-}
 
-/// <summary>Gives a test that needs a third-party program the trait <c>Peer=NAME</c>, by which a suite can select it.</summary>
-public sealed class PeerTraitDiscoverer : ITraitDiscoverer
-{
-    internal const string AssemblyName = "Consul.Fast.Interop.Tests";
-    internal const string TypeName = $"{AssemblyName}.{nameof(PeerTraitDiscoverer)}";
-
-    public IEnumerable<KeyValuePair<string, string>> GetTraits(IAttributeInfo traitAttribute) =>
-        [new("Peer", traitAttribute.GetNamedArgument<string>(nameof(PeerFactAttribute.Peer)))];
+    /// <summary>A suite can select the test by this trait.</summary>
+    public IReadOnlyCollection<KeyValuePair<string, string>> GetTraits() => [new("Peer", Peer)];
 }

@@ -5,7 +5,6 @@ using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Gossip.Node;
 using Consul.Fast.Gossip.Tests.Node;
 using Consul.Fast.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Consul.Fast.Interop.Tests;
 
@@ -26,12 +25,13 @@ public sealed class SerfPoolTests(ITestOutputHelper output) : IAsyncLifetime, ID
     private readonly List<SerfAgent> _agents = [];
     private NetworkLab? _lab;
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => default;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         foreach (GossipNode node in _nodes) await node.DisposeAsync();
         foreach (SerfAgent agent in _agents) await agent.DisposeAsync();
+        Dispose();
     }
 
     /// <summary>Removes the network after the nodes and agents have stopped.</summary>

@@ -6,7 +6,6 @@ using Consul.Fast.Gossip.Node;
 using Consul.Fast.Gossip.Tests.Node;
 using Consul.Fast.Gossip.Wire.Security;
 using Consul.Fast.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Consul.Fast.Interop.Tests;
 

@@ -49,7 +49,7 @@ public sealed class BenchmarkTests
 
     [Fact]
     public void Baselines_name_only_benchmarks_that_exist() =>
-        Assert.Empty(Baseline().Keys.Except(Benchmarks().Select(entry => $"{entry[0]}.{entry[1]}")));
+        Assert.Empty(Baseline().Keys.Except(Benchmarks().Select(entry => $"{entry.Data.Item1}.{entry.Data.Item2}")));
 
     /// <summary>
     /// Returns the bytes per operation. Unoptimized code and empty pools allocate more, so a quick measurement above the limit is followed

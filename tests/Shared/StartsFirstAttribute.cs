@@ -1,4 +1,5 @@
-using Xunit.Abstractions;
+using Xunit.Sdk;
+using Xunit.v3;
 
 namespace Consul.Fast.Tests;
 
@@ -9,10 +10,14 @@ public sealed class StartsFirstAttribute : Attribute;
 /// <summary>Orders the test classes of every project: marked classes first, then the rest by name.</summary>
 public sealed class StartsFirstOrder : ITestCollectionOrderer
 {
-    public IEnumerable<ITestCollection> OrderTestCollections(IEnumerable<ITestCollection> testCollections) =>
-        testCollections.OrderByDescending(IsMarked).ThenBy(static collection => collection.DisplayName, StringComparer.Ordinal);
+    public IReadOnlyCollection<T> OrderTestCollections<T>(IReadOnlyCollection<T> testCollections)
+        where T : ITestCollection =>
+    [
+        .. testCollections.OrderByDescending(static each => IsMarked(each.TestCollectionDisplayName))
+            .ThenBy(static each => each.TestCollectionDisplayName, StringComparer.Ordinal),
+    ];
 
-    /// <summary>The name of a single-class collection ends with the class name.</summary>
-    private static bool IsMarked(ITestCollection collection) =>
-        Type.GetType(collection.DisplayName.Split(' ')[^1])?.IsDefined(typeof(StartsFirstAttribute), inherit: false) == true;
+    /// <summary>The name of a single-class collection contains the class name.</summary>
+    private static bool IsMarked(string collection) =>
+        collection.Split(' ').Any(static word => Type.GetType(word)?.IsDefined(typeof(StartsFirstAttribute), inherit: false) == true);
 }

@@ -18,7 +18,7 @@ public sealed class OutageTests : IAsyncLifetime
 
     private ConsulClient Operator => _cluster.Operator;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await _cluster.StartAsync();
         await SetAsync("config/greeter/Greeting", "Hi");
@@ -31,12 +31,12 @@ public sealed class OutageTests : IAsyncLifetime
         await ExpectAsync("Hi, world!");
     }
 
-    public Task DisposeAsync()
+    public ValueTask DisposeAsync()
     {
         _processes.ForEach(process => process.Dispose());
         _http.Dispose();
         _cluster.Dispose();
-        return Task.CompletedTask;
+        return default;
     }
 
     [Fact]

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using Consul.Fast.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Consul.Fast.Chaos.Tests.Lab;
 

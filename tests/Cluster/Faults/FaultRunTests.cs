@@ -3,7 +3,6 @@ using System.Globalization;
 using Consul.Fast.Cluster.Tests.Faults.Mesh;
 using Consul.Fast.Cluster.Tests.Faults.Peering;
 using Consul.Fast.Cluster.Tests.Faults.Workloads;
-using Xunit.Abstractions;
 
 namespace Consul.Fast.Cluster.Tests.Faults;
 

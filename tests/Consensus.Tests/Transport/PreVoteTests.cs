@@ -9,7 +9,7 @@ using Consul.Fast.Net.Transport;
 namespace Consul.Fast.Consensus.Tests.Transport;
 
 /// <summary>Pre-votes sent to peers that do not support them. Such a peer closes the connection after reading the RPC type byte.</summary>
-public sealed class PreVoteTests : AsyncDisposableTest
+public sealed class PreVoteTests : IAsyncDisposable
 {
     private static readonly PreVoteRequest s_question = new(5, "10.0.0.1:8300", 9, 4);
 
@@ -60,7 +60,7 @@ public sealed class PreVoteTests : AsyncDisposableTest
         Assert.Equal(new PreVoteResponse(8, Granted: false), await QueryAsync(3));
     }
 
-    public override async ValueTask DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _transport.DisposeAsync();
         await _port.DisposeAsync();

@@ -11,7 +11,7 @@ using CorePeer = Consul.Fast.Consensus.Core.Peer;
 namespace Consul.Fast.Consensus.Tests.Transport;
 
 /// <summary>One transport sends and another receives; the tests play the role of both nodes.</summary>
-public sealed class SenderTests : AsyncDisposableTest
+public sealed class SenderTests : IAsyncDisposable
 {
     private static readonly TimeSpan Short = TimeSpan.FromMilliseconds(300);
 
@@ -231,7 +231,7 @@ public sealed class SenderTests : AsyncDisposableTest
         Assert.Empty(_sender.Failures);
     }
 
-    public override async ValueTask DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _sending.DisposeAsync();
         await _receiving.DisposeAsync();

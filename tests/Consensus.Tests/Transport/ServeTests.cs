@@ -10,7 +10,7 @@ namespace Consul.Fast.Consensus.Tests.Transport;
 
 /// <summary>Connections from peers that violate the protocol.</summary>
 [Collection(nameof(AllocationTests))]
-public sealed class ServeTests : AsyncDisposableTest
+public sealed class ServeTests : IAsyncDisposable
 {
     private readonly TimerWheel _timers = new();
     private readonly CollectingInbox _inbox = new();
@@ -32,7 +32,7 @@ public sealed class ServeTests : AsyncDisposableTest
         "0087a7456e7472696573dcffff", "0081a45465726dff", "0081a45465726da161", "01df00ffffff", "0281a453697a65ff", "04db00200000",
     };
 
-    public override async ValueTask DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _transport.DisposeAsync();
         await _port.DisposeAsync();

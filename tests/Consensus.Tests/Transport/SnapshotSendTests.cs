@@ -8,7 +8,7 @@ using Consul.Fast.Net.Timers;
 namespace Consul.Fast.Consensus.Tests.Transport;
 
 /// <summary>Streaming snapshots from a store to a peer.</summary>
-public sealed class SnapshotSendTests : AsyncDisposableTest
+public sealed class SnapshotSendTests : IAsyncDisposable
 {
     private const int Size = 8_000_001;
 
@@ -103,7 +103,7 @@ public sealed class SnapshotSendTests : AsyncDisposableTest
         Assert.Empty(_receiver.Requests);
     }
 
-    public override async ValueTask DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _sending.DisposeAsync();
         await _receiving.DisposeAsync();

@@ -21,7 +21,7 @@ public sealed class AclFixture : IAsyncLifetime
 
     internal TestServer Server { get; private set; } = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         Server = await TestServer.StartAsync(
             new HttpOptions { Acl = new() { Enabled = true, DefaultPolicy = "deny" } },
@@ -40,7 +40,7 @@ public sealed class AclFixture : IAsyncLifetime
             """);
     }
 
-    public Task DisposeAsync() => Server.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => Server.DisposeAsync();
 
     internal Task<Reply> QueryAsync(string method, string target, string? body = null, string token = Master) => Server.SendAsync(
         new HttpMethod(method), target, body is null ? null : System.Text.Encoding.UTF8.GetBytes(body),

@@ -10,7 +10,6 @@ using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Tests.Server;
 using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging.Abstractions;
-using Xunit.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Acl;
 

@@ -20,10 +20,10 @@ public sealed class InitialTokenTests : IAsyncLifetime
 
     private TestServer _server = null!;
 
-    public async Task InitializeAsync() => _server = await TestServer.StartAsync(
+    public async ValueTask InitializeAsync() => _server = await TestServer.StartAsync(
         new HttpOptions { Acl = new() { Enabled = true, DefaultPolicy = "deny" } }, acl: new TestAcl());
 
-    public Task DisposeAsync() => _server.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _server.DisposeAsync();
 
     [Theory]
     [InlineData(AgentSecret, "/v1/catalog/register", """{"Node":"n1","Address":"10.0.0.1"}""", 200)]

@@ -31,17 +31,18 @@ public sealed partial class LoginConversationTests : IAsyncLifetime, IDisposable
     private Provider _provider = null!;
     private TestServer _server = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _closedPort.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         _provider = await Provider.StartAsync(_accounts.Map);
         _server = await TestServer.StartAsync(new HttpOptions { Acl = new() { Enabled = true, DefaultPolicy = "deny" } }, time: _clock, acl: _acl);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _server.DisposeAsync();
         await _provider.DisposeAsync();
+        Dispose();
     }
 
     public void Dispose() => _closedPort.Dispose();
@@ -92,7 +93,7 @@ public sealed partial class LoginConversationTests : IAsyncLifetime, IDisposable
     private static IEnumerable<string> NewIds(RecordedExchange recorded)
     {
         if (recorded.Method == "GET" || recorded.Status != 200 || !recorded.Response.StartsWith('{')) return [];
-        JsonElement response = JsonDocument.Parse(recorded.Response).RootElement;
+        JsonElement response = JsonElement.Parse(recorded.Response);
         string[] names = response.TryGetProperty("AccessorID", out _) ? ["AccessorID", "SecretID"] : ["ID"];
         return names.Where(name => response.TryGetProperty(name, out _)).Select(name => response.GetProperty(name).GetString()!);
     }

@@ -193,5 +193,5 @@ internal sealed class MatrixRequests(GuardedAgent agent)
     private Task<string> MakeQuery() => Make("POST", "/v1/query", $$$$"""{"Name":"a{{{{++_made}}}}","Service":{"Service":"web"}}""");
 
     private async Task<string> Make(string method, string target, string body) =>
-        JsonDocument.Parse(await agent.ManageAsync(method, target, body)).RootElement.GetProperty("ID").GetString()!;
+        JsonElement.Parse(await agent.ManageAsync(method, target, body)).GetProperty("ID").GetString()!;
 }

@@ -24,13 +24,13 @@ public sealed partial class RecordedConversationTests : IAsyncLifetime
 
     private string ResetFile => Path.Combine(_directory, BootstrapReset.FileName);
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _acl = new TestAcl { DataDirectory = _directory };
         _server = await TestServer.StartAsync(new HttpOptions { Acl = new() { Enabled = true, DefaultPolicy = "deny" } }, time: _clock, acl: _acl);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _server.DisposeAsync();
         Directory.Delete(_directory, recursive: true);
@@ -100,7 +100,7 @@ public sealed partial class RecordedConversationTests : IAsyncLifetime
     private static IEnumerable<string> NewIds(RecordedExchange recorded)
     {
         if (recorded.Method != "PUT" || recorded.Status != 200 || !recorded.Response.StartsWith('{')) return [];
-        JsonElement response = JsonDocument.Parse(recorded.Response).RootElement;
+        JsonElement response = JsonElement.Parse(recorded.Response);
         string[] names = response.TryGetProperty("AccessorID", out _) ? ["AccessorID", "SecretID"] : ["ID"];
         return from name in names
                let id = response.GetProperty(name).GetString()!

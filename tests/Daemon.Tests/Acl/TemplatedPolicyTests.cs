@@ -14,9 +14,9 @@ public sealed class TemplatedPolicyTests : IAsyncLifetime
 
     private VersionedAclServer _acl = null!;
 
-    public async Task InitializeAsync() => _acl = await VersionedAclServer.StartAsync();
+    public async ValueTask InitializeAsync() => _acl = await VersionedAclServer.StartAsync();
 
-    public Task DisposeAsync() => _acl.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _acl.DisposeAsync();
 
     [Theory]
     [InlineData("service", "service:write:a service:write:a-sidecar-proxy service:read:b node:read:b", "service:write:b node:write:a")]

@@ -6,9 +6,9 @@ public sealed class AgentCheckEndpointTests : IAsyncLifetime
 {
     private AgentApi _api = null!;
 
-    public async Task InitializeAsync() => _api = await AgentApi.StartAsync();
+    public async ValueTask InitializeAsync() => _api = await AgentApi.StartAsync();
 
-    public async Task DisposeAsync() => await _api.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _api.DisposeAsync();
 
     [Fact]
     public async Task Node_check_is_listed_with_its_definition_texts()

@@ -13,13 +13,13 @@ public sealed partial class AgentNodeEndpointTests : IAsyncLifetime
 {
     private AgentApi _api = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _api = await AgentApi.StartAsync();
         Assert.Null(_api.Agent.Host.Load());
     }
 
-    public async Task DisposeAsync() => await _api.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _api.DisposeAsync();
 
     [Fact]
     public async Task Self_describes_the_agent()

@@ -6,9 +6,9 @@ public sealed class AgentServiceEndpointTests : IAsyncLifetime
 {
     private AgentApi _api = null!;
 
-    public async Task InitializeAsync() => _api = await AgentApi.StartAsync();
+    public async ValueTask InitializeAsync() => _api = await AgentApi.StartAsync();
 
-    public async Task DisposeAsync() => await _api.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _api.DisposeAsync();
 
     [Fact]
     public async Task Registered_service_is_listed_and_in_the_catalog()

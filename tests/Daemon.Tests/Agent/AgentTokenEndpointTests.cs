@@ -7,10 +7,10 @@ public sealed class AgentTokenEndpointTests : IAsyncLifetime
 {
     private AgentApi _api = null!;
 
-    public async Task InitializeAsync() =>
+    public async ValueTask InitializeAsync() =>
         _api = await AgentApi.StartAsync(static config => config with { Acl = new AclConfig { Enabled = true } });
 
-    public async Task DisposeAsync() => await _api.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _api.DisposeAsync();
 
     [Theory]
     [InlineData("default")]

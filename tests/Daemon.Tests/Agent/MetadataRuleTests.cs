@@ -11,9 +11,9 @@ public sealed class MetadataRuleTests : IAsyncLifetime
 
     private AgentApi _api = null!;
 
-    public async Task InitializeAsync() => _api = await AgentApi.StartAsync();
+    public async ValueTask InitializeAsync() => _api = await AgentApi.StartAsync();
 
-    public async Task DisposeAsync() => await _api.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _api.DisposeAsync();
 
     [Theory]
     [InlineData("mesh-gateway", "consul-wan-federation", null)]

@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Consul.Fast.Daemon.Tests.Agent;
 
 /// <summary>Tests which check results an agent takes over from its previous process. Its clock stands unless a test advances it.</summary>
-public sealed class RestartedCheckTests : AsyncDisposableTest
+public sealed class RestartedCheckTests : IAsyncDisposable
 {
     private static readonly CheckType s_tcp = new() { CheckId = "c", Name = "c", Tcp = "127.0.0.1:1", IntervalNs = Nanoseconds(3600) };
     private static readonly CheckType s_ttl = new() { CheckId = "c", Name = "c", TtlNs = Nanoseconds(30), Status = CheckStatus.Passing };
@@ -21,7 +21,7 @@ public sealed class RestartedCheckTests : AsyncDisposableTest
 
     private string Status => _agent!.Check("c").Status;
 
-    public override async ValueTask DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         if (_agent is not null) await _agent.DisposeAsync();
         Directory.Delete(_directory, recursive: true);

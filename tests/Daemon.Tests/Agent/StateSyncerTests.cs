@@ -40,12 +40,13 @@ public sealed class StateSyncerTests : IAsyncLifetime, IDisposable
         };
     }
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => default;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
         await _running;
+        Dispose();
     }
 
     public void Dispose()

@@ -7,7 +7,7 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Tests.Agent;
 
 /// <summary>Tests that a TTL check's file is current whenever an update has been acknowledged, which is what survives a crash.</summary>
-public sealed class TtlPersistenceTests : AsyncDisposableTest
+public sealed class TtlPersistenceTests : IAsyncDisposable
 {
     private const string CheckId = "service:web";
 
@@ -17,7 +17,7 @@ public sealed class TtlPersistenceTests : AsyncDisposableTest
 
     private string Folder => Path.Combine(_agent.DataDirectory, "checks", "state");
 
-    public override ValueTask DisposeAsync() => _agent.DisposeAsync();
+    public ValueTask DisposeAsync() => _agent.DisposeAsync();
 
     [Fact]
     public async Task File_has_each_acknowledged_result_and_its_expiry()

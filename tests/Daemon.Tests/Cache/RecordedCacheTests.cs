@@ -41,7 +41,7 @@ public sealed partial class RecordedCacheTests : IAsyncLifetime, IDisposable
         _views = new ServiceViews(new QueryFeed(_servers.Services, _time), DeliveryAuthorizer.Open, Caches.Contacts(), "dc1", _time, NullLogger.Instance);
     }
 
-    public async Task InitializeAsync() => _agent = await HttpTestServer.StartAsync(
+    public async ValueTask InitializeAsync() => _agent = await HttpTestServer.StartAsync(
         routes =>
         {
             var memory = new ResponseCacheBudget();
@@ -50,7 +50,11 @@ public sealed partial class RecordedCacheTests : IAsyncLifetime, IDisposable
         },
         new HttpOptions { Acl = new() { Enabled = true, DefaultPolicy = "deny" }, Node = new() { Name = "agent" } });
 
-    public async Task DisposeAsync() => await _agent.DisposeAsync();
+    public async ValueTask DisposeAsync()
+    {
+        await _agent.DisposeAsync();
+        Dispose();
+    }
 
     public void Dispose()
     {

@@ -15,14 +15,14 @@ public sealed class CatalogEndpointTests : IAsyncLifetime
     private AgentCache _cache = null!;
     private HttpTestServer _server = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _cache = Caches.Create(_catalog.Calls);
         var endpoint = new CatalogEndpoint(_catalog.Calls, _cache, new ResponseCacheBudget());
         _server = await HttpTestServer.StartAsync(endpoint.Map, new HttpOptions { Node = new() { Datacenter = "dc1" } });
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _server.DisposeAsync();
         _cache.Dispose();

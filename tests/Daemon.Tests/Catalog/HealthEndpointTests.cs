@@ -14,13 +14,13 @@ public sealed class HealthEndpointTests : IAsyncLifetime
     private AgentCache _cache = null!;
     private HttpTestServer _server = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _cache = Caches.Create(_health.Calls);
         _server = await HttpTestServer.StartAsync(new HealthEndpoint(_health.Calls, _cache, views: null, new ResponseCacheBudget()).Map);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _server.DisposeAsync();
         _cache.Dispose();

@@ -16,14 +16,14 @@ public sealed class OldServerCatalogTests : IAsyncLifetime
     private TestServer _server = null!;
     private Func<string, ServerTags?> _upgraded = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _server = await TestServer.StartAsync();
         _upgraded = _server.FindLevelTags;
         _server.FindLevelTags = static _ => null;
     }
 
-    public async Task DisposeAsync() => await _server.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _server.DisposeAsync();
 
     [Fact]
     public async Task Agent_syncs_without_localities_and_adds_them_after_the_upgrade()

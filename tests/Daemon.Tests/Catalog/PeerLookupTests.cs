@@ -18,7 +18,7 @@ public sealed class PeerLookupTests : IAsyncLifetime
 {
     private TestServer _server = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _server = await TestServer.StartAsync();
         await _server.AddPeeringAsync("east");
@@ -28,7 +28,7 @@ public sealed class PeerLookupTests : IAsyncLifetime
         await _server.ImportAsync("west", "web", 3000);
     }
 
-    public Task DisposeAsync() => _server.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _server.DisposeAsync();
 
     [Theory]
     [InlineData("/v1/health/service/web?peer=east")]

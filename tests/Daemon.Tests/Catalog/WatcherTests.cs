@@ -8,7 +8,7 @@ public sealed class WatcherTests : IAsyncLifetime
 {
     private TestServer _server = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _server = await TestServer.StartAsync();
         await RegisterAsync("e2", "web", "2");
@@ -16,7 +16,7 @@ public sealed class WatcherTests : IAsyncLifetime
         await RegisterAsync("e1", "api", "1");
     }
 
-    public async Task DisposeAsync() => await _server.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _server.DisposeAsync();
 
     [Theory]
     [InlineData("/v1/catalog/nodes")]

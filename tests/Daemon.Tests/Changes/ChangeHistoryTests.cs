@@ -15,14 +15,14 @@ public sealed class ChangeHistoryTests : IAsyncLifetime
 {
     private TestServer _server = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _server = await TestServer.StartAsync();
         await SetClusterIdAsync("first");
         await _server.PutAsync("/v1/kv/a/1", "x");
     }
 
-    public Task DisposeAsync() => _server.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _server.DisposeAsync();
 
     [Theory]
     [InlineData("cluster ID")]

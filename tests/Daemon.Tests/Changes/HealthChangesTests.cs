@@ -14,9 +14,9 @@ public sealed class HealthChangesTests : IAsyncLifetime
 
     private GuardedAgent _agent = null!;
 
-    public async Task InitializeAsync() => _agent = await GuardedAgent.StartAsync();
+    public async ValueTask InitializeAsync() => _agent = await GuardedAgent.StartAsync();
 
-    public Task DisposeAsync() => _agent.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _agent.DisposeAsync();
 
     [Fact]
     public async Task A_change_that_is_reverted_is_reported_and_unreadable_instances_are_not()

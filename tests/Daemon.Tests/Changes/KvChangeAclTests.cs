@@ -14,14 +14,14 @@ public sealed class KvChangeAclTests : IAsyncLifetime
 
     private GuardedAgent _agent = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _agent = await GuardedAgent.StartAsync();
         await _agent.ManageAsync("PUT", "/v1/kv/a/open/1", "x");
         await _agent.ManageAsync("PUT", "/v1/kv/a/secret", "x");
     }
 
-    public Task DisposeAsync() => _agent.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _agent.DisposeAsync();
 
     [Fact]
     public async Task Unreadable_keys_are_hidden_and_do_not_end_a_wait()

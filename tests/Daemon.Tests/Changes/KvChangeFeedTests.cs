@@ -33,9 +33,13 @@ public sealed class KvChangeFeedTests : IAsyncLifetime, IDisposable
 
     private static RpcResult<KvChangeSet>? Unchanged => null;
 
-    public async Task InitializeAsync() => _server = await TestServer.StartAsync();
+    public async ValueTask InitializeAsync() => _server = await TestServer.StartAsync();
 
-    public Task DisposeAsync() => _server.DisposeAsync().AsTask();
+    public async ValueTask DisposeAsync()
+    {
+        await _server.DisposeAsync();
+        Dispose();
+    }
 
     public void Dispose()
     {

@@ -15,7 +15,7 @@ public sealed class KvListReaderTests : IAsyncLifetime, IDisposable
     private KvListClient _client = null!;
     private ulong _index;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _server = await TestServer.StartAsync();
         _client = new KvListClient(_server.PortServices, Limit);
@@ -24,7 +24,11 @@ public sealed class KvListReaderTests : IAsyncLifetime, IDisposable
         _index = _server.Store.Current.LastIndex;
     }
 
-    public async Task DisposeAsync() => await _server.DisposeAsync();
+    public async ValueTask DisposeAsync()
+    {
+        await _server.DisposeAsync();
+        Dispose();
+    }
 
     public void Dispose() => _client.Dispose();
 

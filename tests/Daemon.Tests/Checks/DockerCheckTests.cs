@@ -19,7 +19,7 @@ public sealed class DockerCheckTests : IAsyncLifetime, IDisposable
     public DockerCheckTests() =>
         _harness = new CheckHarness(outputMaxSize: 8, variable: name => name == "DOCKER_HOST" ? "unix://" + _socket : null);
 
-    public async Task InitializeAsync() => _engine = await HttpTestServer.StartAsync(
+    public async ValueTask InitializeAsync() => _engine = await HttpTestServer.StartAsync(
         routes =>
         {
             routes.Add("/containers/", "POST", CreateAsync);
@@ -27,7 +27,11 @@ public sealed class DockerCheckTests : IAsyncLifetime, IDisposable
         },
         new HttpOptions { Listeners = [new HttpListenAddress { UnixPath = _socket }] });
 
-    public Task DisposeAsync() => _engine.DisposeAsync().AsTask();
+    public async ValueTask DisposeAsync()
+    {
+        await _engine.DisposeAsync();
+        Dispose();
+    }
 
     public void Dispose() => _harness.Dispose();
 

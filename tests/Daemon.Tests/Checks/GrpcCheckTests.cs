@@ -31,9 +31,13 @@ public sealed class GrpcCheckTests : IAsyncLifetime, IDisposable
             NullLoggerFactory.Instance);
     }
 
-    public Task InitializeAsync() => _server.StartAsync(_application, CancellationToken.None);
+    public async ValueTask InitializeAsync() => await _server.StartAsync(_application, CancellationToken.None);
 
-    public Task DisposeAsync() => _server.StopAsync(CancellationToken.None);
+    public async ValueTask DisposeAsync()
+    {
+        await _server.StopAsync(CancellationToken.None);
+        Dispose();
+    }
 
     public void Dispose()
     {

@@ -16,7 +16,7 @@ public sealed class HttpCheckTests : IAsyncLifetime, IDisposable
     private string _seen = "";
     private int _loops;
 
-    public async Task InitializeAsync() => _server = await HttpTestServer.StartAsync(routes =>
+    public async ValueTask InitializeAsync() => _server = await HttpTestServer.StartAsync(routes =>
     {
         routes.Add("/status/", "GET,POST,PUT", HandleStatusAsync);
         routes.Add("/moved", "GET", exchange =>
@@ -52,7 +52,11 @@ public sealed class HttpCheckTests : IAsyncLifetime, IDisposable
 
     public void Dispose() => _harness.Dispose();
 
-    public async Task DisposeAsync() => await _server.DisposeAsync();
+    public async ValueTask DisposeAsync()
+    {
+        await _server.DisposeAsync();
+        Dispose();
+    }
 
     [Theory]
     [InlineData(200, "passing", "200 OK")]

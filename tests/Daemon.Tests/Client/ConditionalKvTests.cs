@@ -22,7 +22,7 @@ public sealed class ConditionalKvTests : IAsyncLifetime
 
     public static TheoryData<string> Targets => [Big, Big + "?raw", "/v1/kv/app/?recurse", "/v1/kv/app/?keys", "/v1/kv/app/?keys&pretty"];
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _leader = await GuardedAgent.StartAsync();
         _port = TestPort.Open(_leader.Server);
@@ -31,7 +31,7 @@ public sealed class ConditionalKvTests : IAsyncLifetime
         await PutAsync("/v1/kv/app/small", "s");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _client.DisposeAsync();
         await _port.DisposeAsync();

@@ -24,7 +24,7 @@ public sealed class ConditionalReadTests : IAsyncLifetime
     private TestPort _port = null!;
     private ConditionalClient _client = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _leader = await GuardedAgent.StartAsync();
         _port = TestPort.Open(_leader.Server);
@@ -32,7 +32,7 @@ public sealed class ConditionalReadTests : IAsyncLifetime
         for (int i = 0; i < 5; i++) await RegisterAsync($"a{i}");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _client.DisposeAsync();
         await _port.DisposeAsync();

@@ -14,7 +14,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Consul.Fast.Daemon.Tests.Client;
 
 /// <summary>Tests RPCs to servers that accept connections but never reply.</summary>
-public sealed class HedgingTests : AsyncDisposableTest
+public sealed class HedgingTests : IAsyncDisposable
 {
     private readonly FakeTimeProvider _time = new();
     private readonly TimerWheel _poolTimers = new();
@@ -32,7 +32,7 @@ public sealed class HedgingTests : AsyncDisposableTest
         _caller = new ServerCaller(_pool, _servers, limiter, TimeSpan.Zero, _hedgeTimers, _time);
     }
 
-    public override async ValueTask DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         foreach (TcpListener listener in _listeners) listener.Dispose();
         await _pool.DisposeAsync();

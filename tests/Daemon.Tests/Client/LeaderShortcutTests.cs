@@ -14,7 +14,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Consul.Fast.Daemon.Tests.Client;
 
 /// <summary>Tests which RPCs a client sends straight to the leader. Each server replies to a key read with its own name.</summary>
-public sealed class LeaderShortcutTests : AsyncDisposableTest
+public sealed class LeaderShortcutTests : IAsyncDisposable
 {
     private readonly FakeTimeProvider _time = new();
     private readonly TimerWheel _poolTimers = new();
@@ -39,7 +39,7 @@ public sealed class LeaderShortcutTests : AsyncDisposableTest
 
     private NamedServer Leader => _cluster[2];
 
-    public override async ValueTask DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _pool.DisposeAsync();
         foreach (NamedServer server in _cluster) await server.DisposeAsync();

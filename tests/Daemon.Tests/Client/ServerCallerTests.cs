@@ -17,7 +17,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Consul.Fast.Daemon.Tests.Client;
 
 /// <summary>Tests which server receives an RPC and when the RPC is retried.</summary>
-public sealed class ServerCallerTests : AsyncDisposableTest
+public sealed class ServerCallerTests : IAsyncDisposable
 {
     private static readonly TimeSpan Hold = TimeSpan.FromMilliseconds(800);
 
@@ -31,7 +31,7 @@ public sealed class ServerCallerTests : AsyncDisposableTest
     public ServerCallerTests() => _pool = new RpcPool(
         new RpcDialer(new TcpDialer()), new RpcPoolSettings { Datacenter = "dc1" }, _timers, NullLogger.Instance);
 
-    public override async ValueTask DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _pool.DisposeAsync();
         _timers.Dispose();

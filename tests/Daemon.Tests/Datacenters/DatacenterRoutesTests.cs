@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Consul.Fast.Daemon.Tests.Datacenters;
 
 /// <summary>Tests how WAN pool events and ping replies update the routes.</summary>
-public sealed class DatacenterRoutesTests : AsyncDisposableTest
+public sealed class DatacenterRoutesTests : IAsyncDisposable
 {
     private readonly FakeTimeProvider _time = new();
     private readonly HashSet<string> _dead = [];
@@ -17,7 +17,7 @@ public sealed class DatacenterRoutesTests : AsyncDisposableTest
     public DatacenterRoutesTests() => _routes = new DatacenterRoutes(
         "dc1", new WanMap(null, "dc1"), PingAsync, _time, NoMetrics.Instance, NullLoggerFactory.Instance);
 
-    public override ValueTask DisposeAsync() => _routes.DisposeAsync();
+    public ValueTask DisposeAsync() => _routes.DisposeAsync();
 
     [Fact]
     public void Datacenter_has_a_route_while_it_has_a_server()

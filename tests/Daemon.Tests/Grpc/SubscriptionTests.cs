@@ -22,14 +22,14 @@ public sealed class SubscriptionTests : IAsyncLifetime
 
     private ulong Index => _server.Store.Current.DumpIndex;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _server = await TestServer.StartAsync();
         _port = await SubscriptionPort.OpenAsync(_server.Store);
         await RegisterAsync("w1");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _port.DisposeAsync();
         await _server.DisposeAsync();

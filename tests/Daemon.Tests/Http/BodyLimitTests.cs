@@ -14,13 +14,13 @@ public sealed class BodyLimitTests : IAsyncLifetime
 
     private HttpTestServer _server = null!;
 
-    public async Task InitializeAsync() => _server = await HttpTestServer.StartAsync(static routes =>
+    public async ValueTask InitializeAsync() => _server = await HttpTestServer.StartAsync(static routes =>
     {
         routes.Add("/v1/small", "PUT", static e => CountAsync(e, new BodyLimit(Limit, "some_setting")));
         routes.Add("/v1/any", "PUT", static e => CountAsync(e, BodyLimit.Definition));
     });
 
-    public async Task DisposeAsync() => await _server.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _server.DisposeAsync();
 
     [Theory]
     [InlineData(Limit, false, 200, "100000")]

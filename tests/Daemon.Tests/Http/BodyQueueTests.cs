@@ -16,10 +16,10 @@ public sealed class BodyQueueTests : IAsyncLifetime
     private readonly Channel<TaskCompletionSource> _handling = Channel.CreateUnbounded<TaskCompletionSource>();
     private HttpTestServer _server = null!;
 
-    public async Task InitializeAsync() => _server = await HttpTestServer.StartAsync(
+    public async ValueTask InitializeAsync() => _server = await HttpTestServer.StartAsync(
         routes => routes.Add("/v1/body", "PUT", HandleAsync), new HttpOptions { Bodies = new BodyQueue(Small, Large, _time) });
 
-    public async Task DisposeAsync() => await _server.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _server.DisposeAsync();
 
     [Theory]
     [InlineData(false)]

@@ -18,10 +18,10 @@ public sealed class EventEndpointTests : IAsyncLifetime
     private readonly UserEvents _events = new("n1", static () => [], execute: null, NullLogger.Instance);
     private HttpTestServer _server = null!;
 
-    public async Task InitializeAsync() =>
+    public async ValueTask InitializeAsync() =>
         _server = await HttpTestServer.StartAsync(new EventEndpoint(_internals.Calls, _events, TimeProvider.System, AgentAuthorization.Open).Map);
 
-    public async Task DisposeAsync() => await _server.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _server.DisposeAsync();
 
     [Fact]
     public async Task Fired_event_is_sent_to_a_server_and_returned()
@@ -30,7 +30,7 @@ public sealed class EventEndpointTests : IAsyncLifetime
             "PUT", "/v1/event/fire/deploy%20x?node=n.*&service=we%2Bb&tag=v1&dc=dc2&token=t", "rev<42>");
         Assert.Equal(200, response.Status);
         Assert.Null(response.Header("X-Consul-Index"));
-        string id = JsonDocument.Parse(response.Body).RootElement.GetProperty("ID").GetString()!;
+        string id = JsonElement.Parse(response.Body).GetProperty("ID").GetString()!;
         Assert.True(Guid.TryParseExact(id, "D", out _));
         Assert.Equal(
             $$"""{"ID":"{{id}}","Name":"deploy x","Payload":"cmV2PDQyPg==","NodeFilter":"n.*","ServiceFilter":"we+b","TagFilter":"v1","""
@@ -104,7 +104,7 @@ public sealed class EventEndpointTests : IAsyncLifetime
             response.Body);
         RawResponse named = await _server.GetRawAsync("/v1/event/list?name=deploy");
         Assert.Equal((0x195ea4252160f911UL ^ 0x2adaa3b4cae3c958UL).ToString(), named.Header("X-Consul-Index"));
-        Assert.Single(JsonDocument.Parse(named.Body).RootElement.EnumerateArray());
+        Assert.Single(JsonElement.Parse(named.Body).EnumerateArray());
         Assert.Equal("[]", (await _server.GetRawAsync("/v1/event/list?name=DEPLOY")).Body);
     }
 

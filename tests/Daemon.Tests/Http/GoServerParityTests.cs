@@ -32,7 +32,7 @@ public sealed partial class GoServerParityTests : IAsyncLifetime, IDisposable
 
     public static TheoryData<Listener> Listeners => [.. Enum.GetValues<Listener>()];
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         using X509Certificate2 certificate = _ca.Server();
         using TlsFiles files = TlsFiles.With(_ca, certificate);
@@ -48,7 +48,11 @@ public sealed partial class GoServerParityTests : IAsyncLifetime, IDisposable
         _server = await HttpTestServer.StartAsync(Map, options, tls: files.Load());
     }
 
-    public async Task DisposeAsync() => await _server.DisposeAsync();
+    public async ValueTask DisposeAsync()
+    {
+        await _server.DisposeAsync();
+        Dispose();
+    }
 
     public void Dispose() => _ca.Dispose();
 

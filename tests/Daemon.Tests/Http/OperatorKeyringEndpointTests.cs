@@ -11,9 +11,9 @@ public sealed class OperatorKeyringEndpointTests : IAsyncLifetime
     private readonly StubInternal _internals = new();
     private HttpTestServer _server = null!;
 
-    public async Task InitializeAsync() => _server = await HttpTestServer.StartAsync(new OperatorKeyringEndpoint(_internals.Calls).Map);
+    public async ValueTask InitializeAsync() => _server = await HttpTestServer.StartAsync(new OperatorKeyringEndpoint(_internals.Calls).Map);
 
-    public async Task DisposeAsync() => await _server.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _server.DisposeAsync();
 
     [Fact]
     public async Task List_shows_every_pool()

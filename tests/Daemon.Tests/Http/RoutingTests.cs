@@ -7,9 +7,9 @@ public sealed class RoutingTests : IAsyncLifetime
 {
     private HttpTestServer _server = null!;
 
-    public async Task InitializeAsync() => _server = await HttpTestServer.StartAsync(Map);
+    public async ValueTask InitializeAsync() => _server = await HttpTestServer.StartAsync(Map);
 
-    public async Task DisposeAsync() => await _server.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _server.DisposeAsync();
 
     [Theory]
     [InlineData("/v1/kv/a", "kv|a")]

@@ -37,9 +37,13 @@ public sealed class ClusterIdAssignerTests : IAsyncLifetime, IDisposable
 
     private string? Stored => _store.Current.SystemMetadata(SystemMetadataEntry.ClusterId, null);
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => default;
 
-    public async Task DisposeAsync() => await _naming.DisposeAsync();
+    public async ValueTask DisposeAsync()
+    {
+        await _naming.DisposeAsync();
+        Dispose();
+    }
 
     public void Dispose()
     {

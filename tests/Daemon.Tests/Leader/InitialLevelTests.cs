@@ -19,13 +19,13 @@ public sealed class InitialLevelTests : IAsyncLifetime
     private readonly ServerLookup _pool = new("dc1");
     private TestServer _server = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _server = await TestServer.StartAsync(time: _time);
         _server.FindLevelTags = _pool.ById;
     }
 
-    public async Task DisposeAsync() => await _server.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _server.DisposeAsync();
 
     [Theory]
     [InlineData(Highest, Highest, null, Highest)]

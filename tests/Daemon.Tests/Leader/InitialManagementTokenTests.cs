@@ -20,9 +20,9 @@ public sealed class InitialManagementTokenTests : IAsyncLifetime
 
     private AclContext Acl => _server.AclContext!;
 
-    public async Task InitializeAsync() => _server = await TestServer.StartAsync(acl: new TestAcl());
+    public async ValueTask InitializeAsync() => _server = await TestServer.StartAsync(acl: new TestAcl());
 
-    public Task DisposeAsync() => _server.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _server.DisposeAsync();
 
     [Fact]
     public async Task Deleted_tokens_stay_deleted_although_leaders_have_different_secrets()

@@ -14,7 +14,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Consul.Fast.Daemon.Tests.Leader;
 
 /// <summary>Tests gaining and losing leadership at every stage of the leader loop.</summary>
-public sealed class LeaderLoopTests : AsyncDisposableTest
+public sealed class LeaderLoopTests : IAsyncDisposable
 {
     private static readonly TimeSpan s_step = TimeSpan.FromSeconds(1);
 
@@ -46,7 +46,7 @@ public sealed class LeaderLoopTests : AsyncDisposableTest
         _loop.Start();
     }
 
-    public override async ValueTask DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _loop.DisposeAsync();
         _timers.Dispose();

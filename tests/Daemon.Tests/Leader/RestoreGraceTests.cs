@@ -6,11 +6,11 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Consul.Fast.Daemon.Tests.Leader;
 
 /// <summary>Tests which nodes of a restored snapshot the leader removes, and when. Server 1 is the leader.</summary>
-public sealed class RestoreGraceTests : AsyncDisposableTest
+public sealed class RestoreGraceTests : IAsyncDisposable
 {
     private readonly AutopilotFixture _fixture = new();
 
-    public override ValueTask DisposeAsync() => _fixture.DisposeAsync();
+    public ValueTask DisposeAsync() => _fixture.DisposeAsync();
 
     [Fact]
     public async Task Old_servers_are_removed_immediately_and_missing_clients_after_five_minutes_under_one_leader()

@@ -57,7 +57,7 @@ internal sealed class RunningServer : IAsyncDisposable
     public async Task<JsonElement?> GetAsync(string path)
     {
         using HttpResponseMessage response = await _api.GetAsync(new Uri(path, UriKind.Relative));
-        return response.IsSuccessStatusCode ? JsonDocument.Parse(await response.Content.ReadAsStringAsync()).RootElement : null;
+        return response.IsSuccessStatusCode ? JsonElement.Parse(await response.Content.ReadAsStringAsync()) : null;
     }
 
     public async ValueTask DisposeAsync()

@@ -16,7 +16,7 @@ public sealed class CentralConfigTests : IAsyncLifetime
 {
     private TestServer _server = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _server = await TestServer.StartAsync();
         await WriteAsync("/v1/config", """{"Kind":"service-defaults","Name":"db","Protocol":"grpc"}""");
@@ -26,7 +26,7 @@ public sealed class CentralConfigTests : IAsyncLifetime
             """);
     }
 
-    public async Task DisposeAsync() => await _server.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _server.DisposeAsync();
 
     [Fact]
     public async Task Newer_agent_gets_its_upstreams_by_name_and_peer()

@@ -23,7 +23,7 @@ public sealed partial class DatacenterUpkeepTests : IAsyncLifetime
     private TestServer _other = null!;
     private TestPort _port = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var time = SkewedTime.Accelerated();
         _primary = await TestServer.StartAsync(time: time);
@@ -34,7 +34,7 @@ public sealed partial class DatacenterUpkeepTests : IAsyncLifetime
         _primary.KnownDatacenters = ["dc1", "dc2"];
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _other.DisposeAsync();
         await _port.DisposeAsync();

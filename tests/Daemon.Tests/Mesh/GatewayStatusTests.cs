@@ -28,9 +28,9 @@ public sealed class GatewayStatusTests : IAsyncLifetime
     private TestServer _server = null!;
     private long _seconds;
 
-    public async Task InitializeAsync() => _server = await TestServer.StartAsync();
+    public async ValueTask InitializeAsync() => _server = await TestServer.StartAsync();
 
-    public async Task DisposeAsync() => await _server.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _server.DisposeAsync();
 
     [Fact]
     public async Task Statuses_equal_the_recording_of_Consul_except_for_its_defects()

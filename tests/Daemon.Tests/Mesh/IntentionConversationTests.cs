@@ -68,7 +68,7 @@ public sealed partial class IntentionConversationTests
         static bool IsOfGateway(MeshExchange recorded) =>
             recorded.Target.StartsWith("/v1/internal/ui/gateway-intentions/", StringComparison.Ordinal) && recorded.Status == 200;
 
-        static string[] Rows(string json) => [.. JsonDocument.Parse(json).RootElement.EnumerateArray().Select(static row => row.GetRawText())];
+        static string[] Rows(string json) => [.. JsonElement.Parse(json).EnumerateArray().Select(static row => row.GetRawText())];
     }
 
     [Fact]

@@ -89,7 +89,7 @@ public sealed partial class MeshRejectionTests
             """);
     }
 
-    private static string Text(string json, string name) => JsonDocument.Parse(json).RootElement.GetProperty(name).GetString()!;
+    private static string Text(string json, string name) => JsonElement.Parse(json).GetProperty(name).GetString()!;
 
     private static string Lasting(string body) => IsTransient().Replace(body, "…");
 

@@ -9,14 +9,14 @@ public sealed class NewerEntryFieldTests : IAsyncLifetime
 {
     private TestServer _server = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _server = await TestServer.StartAsync();
         await _server.MigrateIntentionsAsync();
         await WriteAsync("""{"Kind":"proxy-defaults","Name":"global","Config":{"protocol":"http"}}""");
     }
 
-    public async Task DisposeAsync() => await _server.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _server.DisposeAsync();
 
     [Theory]
     [InlineData("""

@@ -15,7 +15,7 @@ public sealed class PeerIsolationTests : IAsyncLifetime
 
     private TestServer _server = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _server = await TestServer.StartAsync();
         await _server.MigrateIntentionsAsync();
@@ -27,7 +27,7 @@ public sealed class PeerIsolationTests : IAsyncLifetime
             """);
     }
 
-    public async Task DisposeAsync() => await _server.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _server.DisposeAsync();
 
     [Fact]
     public async Task Source_of_a_peer_is_listed_but_never_matches()

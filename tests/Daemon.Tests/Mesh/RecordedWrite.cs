@@ -6,7 +6,7 @@ namespace Consul.Fast.Daemon.Tests.Mesh;
 internal sealed record RecordedWrite(string Name, HttpMethod Method, string Target, string Body, IReadOnlyList<string> Woke)
 {
     private static readonly JsonElement s_file =
-        JsonDocument.Parse(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Vectors/mesh/wakeups.json"))).RootElement;
+        JsonElement.Parse(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Vectors/mesh/wakeups.json")));
 
     /// <summary>The queries that were blocking during each write.</summary>
     public static IEnumerable<string> Reads => s_file.GetProperty("endpoints").EnumerateArray().Select(static path => path.GetString()!);

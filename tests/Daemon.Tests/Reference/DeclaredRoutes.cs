@@ -7,11 +7,11 @@ public sealed class DeclaredRoutes : IAsyncLifetime
 {
     internal RouteTable Table { get; private set; } = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await using ExampleAgent agent = await ExampleAgent.StartAsync();
         Table = agent.Routes;
     }
 
-    public Task DisposeAsync() => Task.CompletedTask;
+    public ValueTask DisposeAsync() => default;
 }

@@ -8,7 +8,7 @@ using Consul.Fast.Gossip.Membership;
 namespace Consul.Fast.Daemon.Tests.Server;
 
 /// <summary>Tests when servers with <c>bootstrap_expect</c> bootstrap a cluster, and when they must not.</summary>
-public sealed class BootstrapperTests : AsyncDisposableTest
+public sealed class BootstrapperTests : IAsyncDisposable
 {
     private readonly FakePool _pool = new() { Members = [] };
     private readonly LogLines _log = new();
@@ -18,7 +18,7 @@ public sealed class BootstrapperTests : AsyncDisposableTest
     private Bootstrapper? _bootstrapper;
     private bool _hasState;
 
-    public override async ValueTask DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         if (_bootstrapper is not null) await _bootstrapper.DisposeAsync();
     }

@@ -14,13 +14,13 @@ public sealed class ExactlyOnceTests : IAsyncLifetime
 
     private TestServer _server = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _server = await TestServer.StartAsync(options: new ServerConfig { RpcHoldTimeout = TimeSpan.FromSeconds(7) });
         await _server.PutAsync("/v1/catalog/register", """{"Node":"a","Address":"10.0.0.1"}""");
     }
 
-    public async Task DisposeAsync() => await _server.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _server.DisposeAsync();
 
     [Theory]
     [InlineData("PUT", "/v1/kv/new?cas=0", "v", 200)]

@@ -15,7 +15,7 @@ public sealed class IgnoredParameterTests : IAsyncLifetime
     private TestServer _server = null!;
     private ulong _first;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _server = await TestServer.StartAsync();
         await _server.PutAsync("/v1/operator/kv-history/app/");
@@ -24,7 +24,7 @@ public sealed class IgnoredParameterTests : IAsyncLifetime
         await _server.PutAsync("/v1/kv/app/a", "2");
     }
 
-    public async Task DisposeAsync() => await _server.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _server.DisposeAsync();
 
     [Theory]
     [InlineData("PUT", "kv/app/a?TTL=5s", "\"TTL\" is ignored; did you mean \"ttl\"?")]

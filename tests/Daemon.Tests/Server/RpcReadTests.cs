@@ -15,13 +15,13 @@ public sealed class RpcReadTests : IAsyncLifetime
     private TestServer _server = null!;
     private RpcServices _calls = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _server = await TestServer.StartAsync();
         _calls = _server.Local.AsServices();
     }
 
-    public async Task DisposeAsync() => await _server.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _server.DisposeAsync();
 
     [Fact]
     public async Task Service_names_come_without_tags()

@@ -23,13 +23,13 @@ public sealed class StateLevelPolicyTests : IAsyncLifetime
 
     private int Level => _server.Store.Current.Level;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _server = await TestServer.StartAsync(time: _time);
         _current = _server.FindLevelTags;
     }
 
-    public async Task DisposeAsync() => await _server.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _server.DisposeAsync();
 
     [Theory]
     [InlineData("config", """{"Kind":"service-router","Name":"web","Routes":[{"Destination":{"Service":"b","IdleTimeout":"5s"}}]}""", 400)]

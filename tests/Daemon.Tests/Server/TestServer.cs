@@ -339,7 +339,7 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
     {
         Reply created = await PutAsync("/v1/session/create", body);
         Assert.Equal(200, created.Status);
-        return JsonDocument.Parse(created.Body).RootElement.GetProperty("ID").GetString()!;
+        return JsonElement.Parse(created.Body).GetProperty("ID").GetString()!;
     }
 
     public async ValueTask DisposeAsync()
@@ -404,5 +404,5 @@ internal sealed record Reply(int Status, string Body, HttpResponseHeaders Header
     public string? GetHeader(string name) => Headers.TryGetValues(name, out IEnumerable<string>? values)
         || ContentHeaders.TryGetValues(name, out values) ? string.Join(',', values) : null;
 
-    public JsonElement Json => JsonDocument.Parse(Body).RootElement;
+    public JsonElement Json => JsonElement.Parse(Body);
 }

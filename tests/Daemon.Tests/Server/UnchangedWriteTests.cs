@@ -12,14 +12,14 @@ public sealed class UnchangedWriteTests : IAsyncLifetime
     private TestServer _server = null!;
     private CommandProposer _commands = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _server = await TestServer.StartAsync();
         _commands = new CommandProposer(_server.Raft, new UnchangedWrites(_server, _server.Gate));
         await _commands.ProposeAsync(Write("1"));
     }
 
-    public async Task DisposeAsync() => await _server.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _server.DisposeAsync();
 
     [Fact]
     public async Task No_op_writes_skip_the_log()

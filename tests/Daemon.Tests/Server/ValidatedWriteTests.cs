@@ -58,7 +58,7 @@ public sealed class ValidatedWriteTests : IAsyncLifetime
         { "PUT", "kv-rollback/app/a?at=$version&cas=$last", "" },
     };
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _provider = await Provider.StartAsync();
         // This API version reports whether a deleted ACL object existed.
@@ -86,7 +86,7 @@ public sealed class ValidatedWriteTests : IAsyncLifetime
         await WriteAsync("$last", "kv/app/a", "2");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _server.DisposeAsync();
         await _provider.DisposeAsync();

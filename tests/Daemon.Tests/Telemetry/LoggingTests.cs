@@ -49,7 +49,7 @@ public sealed partial class LoggingTests : IDisposable
             Embedded(logging.CreateLogger("agent"), "n1", 3);
         }
 
-        JsonElement line = JsonDocument.Parse(Assert.Single(Lines())).RootElement;
+        JsonElement line = JsonElement.Parse(Assert.Single(Lines()));
         Assert.Equal(("error", "Node n1 joined", "agent", 3), (line.GetProperty("@level").GetString(), line.GetProperty("@message").GetString(), line.GetProperty("@module").GetString(), line.GetProperty("count").GetInt32()));
         Assert.Matches(@"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}(Z|[+-]\d\d:\d\d)$", line.GetProperty("@timestamp").GetString());
     }

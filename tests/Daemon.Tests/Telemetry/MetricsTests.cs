@@ -198,6 +198,6 @@ public sealed class MetricsTests
     {
         using var stream = new MemoryStream();
         using (var writer = new Utf8JsonWriter(stream)) snapshot.WriteJson(writer);
-        return JsonDocument.Parse(Encoding.UTF8.GetString(stream.ToArray())).RootElement;
+        return JsonElement.Parse(Encoding.UTF8.GetString(stream.ToArray()));
     }
 }

@@ -34,9 +34,13 @@ public sealed class AdsStreamTests : IAsyncLifetime, IDisposable
         _ports.Start(tls: null);
     }
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => default;
 
-    public async Task DisposeAsync() => await _ports.DisposeAsync();
+    public async ValueTask DisposeAsync()
+    {
+        await _ports.DisposeAsync();
+        Dispose();
+    }
 
     public void Dispose()
     {

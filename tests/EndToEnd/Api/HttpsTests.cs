@@ -19,7 +19,7 @@ public sealed class HttpsTests : IAsyncLifetime
     private readonly int _port = Ports.Free();
     private Agent _agent = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await MakeAsync("ca", "create");
         await MakeAsync("cert", "create", "-server");
@@ -46,10 +46,10 @@ public sealed class HttpsTests : IAsyncLifetime
         });
     }
 
-    public Task DisposeAsync()
+    public ValueTask DisposeAsync()
     {
         _agent.Dispose();
-        return Task.CompletedTask;
+        return default;
     }
 
     [Fact]

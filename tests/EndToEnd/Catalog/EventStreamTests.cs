@@ -185,7 +185,7 @@ public sealed class EventStreamTests(EventStreamTests.Agents agents) : IClassFix
 
         internal Agent Server { get; private set; } = null!;
 
-        public async Task InitializeAsync()
+        public async ValueTask InitializeAsync()
         {
             using X509Certificate2 certificate = _ca.Server();
             await File.WriteAllTextAsync($"{_folder}/ca.pem", _ca.Pem);
@@ -203,7 +203,11 @@ public sealed class EventStreamTests(EventStreamTests.Agents agents) : IClassFix
             await Until.True(async () => (await _client.Api.Put($"/v1/kv/ready?token={Root}")).Status == 200, "the client has a server");
         }
 
-        public Task DisposeAsync() => Task.CompletedTask;
+        public ValueTask DisposeAsync()
+        {
+            Dispose();
+            return default;
+        }
 
         public void Dispose()
         {

@@ -3,7 +3,6 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
 using Consul.Fast.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Consul.Fast.EndToEnd.Tests;
 

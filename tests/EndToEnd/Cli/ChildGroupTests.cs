@@ -14,9 +14,9 @@ public sealed class ChildGroupTests : IAsyncLifetime
     private readonly List<int> _jobs = [];
     private Agent _agent = null!;
 
-    public async Task InitializeAsync() => _agent = await Agent.StartRegisteredAsync();
+    public async ValueTask InitializeAsync() => _agent = await Agent.StartRegisteredAsync();
 
-    public Task DisposeAsync()
+    public ValueTask DisposeAsync()
     {
         foreach (Process process in _processes)
         {
@@ -26,7 +26,7 @@ public sealed class ChildGroupTests : IAsyncLifetime
 
         foreach (int job in _jobs.Where(IsRunning)) Signal.Send(job, Signal.Kill);
         _agent.Dispose();
-        return Task.CompletedTask;
+        return default;
     }
 
     /// <summary>One test for three holders, because each takes 20 seconds.</summary>

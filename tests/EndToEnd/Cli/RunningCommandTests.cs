@@ -9,13 +9,13 @@ public sealed class RunningCommandTests : IAsyncLifetime
 {
     private Agent _agent = null!;
 
-    public async Task InitializeAsync() =>
+    public async ValueTask InitializeAsync() =>
         _agent = await Agent.StartRegisteredAsync(new AgentOptions { Config = """{"disable_remote_exec":false}""" });
 
-    public Task DisposeAsync()
+    public ValueTask DisposeAsync()
     {
         _agent.Dispose();
-        return Task.CompletedTask;
+        return default;
     }
 
     [Fact]

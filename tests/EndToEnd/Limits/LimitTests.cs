@@ -196,7 +196,7 @@ public sealed class LimitTests(LimitTests.CappedAgent capped) : IClassFixture<Li
 
         internal Agent Agent { get; private set; } = null!;
 
-        public async Task InitializeAsync()
+        public async ValueTask InitializeAsync()
         {
             Agent = await Agent.StartAsync(new AgentOptions
             {
@@ -217,10 +217,10 @@ public sealed class LimitTests(LimitTests.CappedAgent capped) : IClassFixture<Li
                 """);
         }
 
-        public Task DisposeAsync()
+        public ValueTask DisposeAsync()
         {
             Agent.Dispose();
-            return Task.CompletedTask;
+            return default;
         }
 
         private async Task PutAsync(string target, string body) => (await Agent.Api.Put(AsRoot(target), body)).Expect(200);

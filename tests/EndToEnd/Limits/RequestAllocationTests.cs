@@ -3,7 +3,6 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using Consul.Fast.Net.Tests.Tls;
 using Consul.Fast.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Consul.Fast.EndToEnd.Tests;
 

@@ -196,13 +196,13 @@ public sealed class RobustnessTests(RobustnessTests.WideAgent wide) : IClassFixt
     {
         internal Agent Agent { get; private set; } = null!;
 
-        public async Task InitializeAsync() =>
+        public async ValueTask InitializeAsync() =>
             Agent = await Agent.StartAsync(new AgentOptions { Config = """{"limits":{"http_max_conns_per_client":0}}""" });
 
-        public Task DisposeAsync()
+        public ValueTask DisposeAsync()
         {
             Agent.Dispose();
-            return Task.CompletedTask;
+            return default;
         }
     }
 }

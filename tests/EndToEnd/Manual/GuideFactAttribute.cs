@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.CompilerServices;
 
 namespace Consul.Fast.EndToEnd.Tests.Manual;
 
@@ -10,7 +11,8 @@ public sealed class GuideFactAttribute : FactAttribute
     private static readonly string[] s_folders = ["/usr/bin", "/usr/sbin"];
 
     /// <param name="needsConsul">Whether the guide needs Consul 1.10. The gate lacks it, so its absence always skips the test.</param>
-    public GuideFactAttribute(bool needsConsul = false)
+    public GuideFactAttribute(bool needsConsul = false, [CallerFilePath] string? file = null, [CallerLineNumber] int line = -1)
+        : base(file, line)
     {
         NeedsConsul = needsConsul;
         if (needsConsul && !HasConsul()) Skip = "CONSUL_FAST_PEER_CONSUL does not name a Consul 1.10 binary";

@@ -155,5 +155,5 @@ public sealed class MeshConversationTests
         return requestCount;
     }
 
-    private static string GetSecret(string token) => JsonDocument.Parse(token).RootElement.GetProperty("SecretID").GetString()!;
+    private static string GetSecret(string token) => JsonElement.Parse(token).GetProperty("SecretID").GetString()!;
 }

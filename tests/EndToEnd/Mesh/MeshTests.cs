@@ -12,14 +12,14 @@ public sealed class MeshTests : IAsyncLifetime, IDisposable
     private readonly TcpListener _service = new(IPAddress.Loopback, 0);
     private Agent _agent = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _agent = await Agent.StartAsync(new AgentOptions { Config = """{"connect":{"enabled":true}}""" });
         _service.Start();
         _ = EchoAsync();
     }
 
-    public Task DisposeAsync()
+    public ValueTask DisposeAsync()
     {
         foreach ((Process process, _) in _proxies)
         {
@@ -28,7 +28,8 @@ public sealed class MeshTests : IAsyncLifetime, IDisposable
         }
 
         _agent.Dispose();
-        return Task.CompletedTask;
+        Dispose();
+        return default;
     }
 
     public void Dispose() => _service.Dispose();

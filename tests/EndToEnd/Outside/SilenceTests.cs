@@ -32,7 +32,7 @@ public sealed class SilenceTests : IAsyncLifetime, IDisposable
 
     private Agent Other => _agents[1];
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         Be(DependencyBehavior.Working);
         Launch("s1", Config(), "-bootstrap-expect=1");
@@ -41,7 +41,11 @@ public sealed class SilenceTests : IAsyncLifetime, IDisposable
         await Until.True(async () => (await ServerGroup.ConfigurationAsync(Leader)).Values.Count(IsVoter) == 3, "three servers that vote");
     }
 
-    public Task DisposeAsync() => Task.CompletedTask;
+    public ValueTask DisposeAsync()
+    {
+        Dispose();
+        return default;
+    }
 
     public void Dispose()
     {

@@ -278,13 +278,13 @@ public sealed class RpcPortTests(RpcPortTests.PortAgent shared) : IClassFixture<
     {
         internal Agent Agent { get; private set; } = null!;
 
-        public async Task InitializeAsync() => Agent = await Agent.StartAsync(
+        public async ValueTask InitializeAsync() => Agent = await Agent.StartAsync(
             new AgentOptions { Config = """{"limits":{"rpc_max_conns_per_client":0}}""" });
 
-        public Task DisposeAsync()
+        public ValueTask DisposeAsync()
         {
             Agent.Dispose();
-            return Task.CompletedTask;
+            return default;
         }
     }
 }

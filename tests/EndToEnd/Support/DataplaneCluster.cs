@@ -25,7 +25,7 @@ public sealed class DataplaneCluster : IAsyncLifetime, IDisposable
 
     internal GrpcClient Grpc { get; private set; } = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _group = await ServerGroup.FoundAsync(1, Common);
         Agent replica = _group.Launch("s2", $$"""{{Common}},"read_replica":true,"ports":{"grpc":{{_port}}}""");
@@ -39,7 +39,11 @@ public sealed class DataplaneCluster : IAsyncLifetime, IDisposable
         for (int i = 0; i < 8; i++) await RegisterAsync(Leader, "idle", i);
     }
 
-    public Task DisposeAsync() => Task.CompletedTask;
+    public ValueTask DisposeAsync()
+    {
+        Dispose();
+        return default;
+    }
 
     public void Dispose()
     {

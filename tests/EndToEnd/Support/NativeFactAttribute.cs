@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
@@ -6,5 +7,6 @@ namespace Consul.Fast.EndToEnd.Tests;
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class NativeFactAttribute : FactAttribute
 {
-    public NativeFactAttribute() => Skip = ProgramFile.IsPublished ? null : $"{ProgramFile.Variable} does not name the native binary";
+    public NativeFactAttribute([CallerFilePath] string? file = null, [CallerLineNumber] int line = -1)
+        : base(file, line) => Skip = ProgramFile.IsPublished ? null : $"{ProgramFile.Variable} does not name the native binary";
 }

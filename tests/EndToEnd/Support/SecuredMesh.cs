@@ -18,7 +18,7 @@ public sealed class SecuredMesh : IAsyncLifetime, IDisposable
 
     internal int GrpcPort { get; } = Ports.Free();
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         Server = await Agent.StartAsync(new AgentOptions { Flags = [_cluster.ServerFlag, "-hcl=auto_encrypt { allow_tls = true }"] });
         Client = ClosedCluster.Launch(
@@ -30,7 +30,11 @@ public sealed class SecuredMesh : IAsyncLifetime, IDisposable
         _trust.CustomTrustStore.ImportFromPem((await Server.Api.Get("/v1/connect/ca/roots")).Json.GetProperty("Roots")[0].GetProperty("RootCert").GetString());
     }
 
-    public Task DisposeAsync() => Task.CompletedTask;
+    public ValueTask DisposeAsync()
+    {
+        Dispose();
+        return default;
+    }
 
     public void Dispose()
     {

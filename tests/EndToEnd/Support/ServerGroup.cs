@@ -110,7 +110,7 @@ internal sealed class ServerGroup : IDisposable
     public static async Task<List<string>> PeersAsync(Agent agent)
     {
         string text = await QueryAsync(agent, "/v1/status/peers");
-        return text.StartsWith('[') ? [.. JsonDocument.Parse(text).RootElement.EnumerateArray().Select(static e => e.GetString()!)] : [];
+        return text.StartsWith('[') ? [.. JsonElement.Parse(text).EnumerateArray().Select(static e => e.GetString()!)] : [];
     }
 
     /// <summary>Returns the servers in an agent's Raft configuration, keyed by node name.</summary>

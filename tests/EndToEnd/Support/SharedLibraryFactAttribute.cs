@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
@@ -8,5 +9,6 @@ public sealed class SharedLibraryFactAttribute : FactAttribute
 {
     internal const string Reason = "The static binary loads no libraries";
 
-    public SharedLibraryFactAttribute() => Skip = ProgramFile.IsStatic ? Reason : null;
+    public SharedLibraryFactAttribute([CallerFilePath] string? file = null, [CallerLineNumber] int line = -1)
+        : base(file, line) => Skip = ProgramFile.IsStatic ? Reason : null;
 }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
@@ -6,7 +7,8 @@ namespace Consul.Fast.EndToEnd.Tests;
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class SyncFaultFactAttribute : FactAttribute
 {
-    public SyncFaultFactAttribute() =>
+    public SyncFaultFactAttribute([CallerFilePath] string? file = null, [CallerLineNumber] int line = -1)
+        : base(file, line) =>
         Skip = ProgramFile.IsStatic ? SharedLibraryFactAttribute.Reason
             : Environment.GetEnvironmentVariable("CONSUL_FAST_REQUIRE_PEERS") == "1" ? null : SyncFaults.Missing;
 }

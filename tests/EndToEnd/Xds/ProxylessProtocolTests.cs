@@ -133,7 +133,7 @@ public sealed class ProxylessProtocolTests(ProxylessProtocolTests.Cluster cluste
 
         internal Agent Client { get; private set; } = null!;
 
-        public async Task InitializeAsync()
+        public async ValueTask InitializeAsync()
         {
             Server = await Agent.StartAsync(new AgentOptions
             {
@@ -146,11 +146,11 @@ public sealed class ProxylessProtocolTests(ProxylessProtocolTests.Cluster cluste
             await RegisterAsync("db", 5432);
         }
 
-        public Task DisposeAsync()
+        public ValueTask DisposeAsync()
         {
             Client?.Dispose();
             Server?.Dispose();
-            return Task.CompletedTask;
+            return default;
         }
 
         internal AdsCall Connect(string headerToken = "") =>

@@ -3,7 +3,6 @@ using System.Text;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Gossip.Node;
 using Consul.Fast.Gossip.Wire.Security;
-using Xunit.Abstractions;
 
 namespace Consul.Fast.Gossip.Tests.Node;
 
@@ -12,9 +11,9 @@ public sealed class GossipNodeTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private readonly NodeFixture _fixture = new(output);
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => default;
 
-    public Task DisposeAsync() => _fixture.StopAsync();
+    public async ValueTask DisposeAsync() => await _fixture.StopAsync();
 
     [Fact]
     public async Task Joined_nodes_see_each_other_and_their_tags()

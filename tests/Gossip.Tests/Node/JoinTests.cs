@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Sockets;
 using Consul.Fast.Gossip.Node;
 using Consul.Fast.Gossip.Wire.Security;
-using Xunit.Abstractions;
 
 namespace Consul.Fast.Gossip.Tests.Node;
 
@@ -11,9 +10,9 @@ public sealed class JoinTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private readonly NodeFixture _fixture = new(output);
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => default;
 
-    public Task DisposeAsync() => _fixture.StopAsync();
+    public async ValueTask DisposeAsync() => await _fixture.StopAsync();
 
     [Fact]
     public async Task Addresses_are_tried_in_order_and_failures_are_reported()

@@ -5,7 +5,6 @@ using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Gossip.Node;
 using Consul.Fast.Gossip.Wire.Security;
 using Consul.Fast.Net.Tasks;
-using Xunit.Abstractions;
 
 namespace Consul.Fast.Gossip.Tests.Node;
 

@@ -2,7 +2,6 @@ using System.Net;
 using Consul.Fast.Gossip.Core.Options;
 using Consul.Fast.Gossip.Node;
 using Microsoft.Extensions.Logging;
-using Xunit.Abstractions;
 
 namespace Consul.Fast.Gossip.Tests.Node;
 

@@ -12,7 +12,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Consul.Fast.Gossip.Tests.Node;
 
 /// <summary>The test runs the encoder's inbox, and so decides when a round ends.</summary>
-public sealed class StateEncoderTests : AsyncDisposableTest
+public sealed class StateEncoderTests : IAsyncLifetime
 {
     private readonly LoopInbox _inbox = new(static () => { });
     private readonly NodeLoop _loop;
@@ -31,9 +31,9 @@ public sealed class StateEncoderTests : AsyncDisposableTest
         _encoder = new StateEncoder(_loop.Core, _inbox, new WireSettings());
     }
 
-    public override Task InitializeAsync() => _loop.StartAsync();
+    public async ValueTask InitializeAsync() => await _loop.StartAsync();
 
-    public override ValueTask DisposeAsync() => _loop.DisposeAsync();
+    public ValueTask DisposeAsync() => _loop.DisposeAsync();
 
     [Fact]
     public async Task Joins_during_a_round_share_the_next_which_has_each_record_from_before_its_merge()

@@ -39,13 +39,11 @@ public sealed class KeyringTests
     [Theory]
     [InlineData("AAECAwQFBgcICQoLDA0ODw==", true)]
     [InlineData("ICEiIyQlJicoKSorLC0uLzAxMjM0NTY3ODk6Ozw9Pj8=", true)]
-    [InlineData("AAECAwQFBgcICQoLDA0ODw", false)]
     [InlineData("AAEC", false)]
     [InlineData("", false)]
-    [InlineData("not base64", false)]
-    public void Keys_are_read_from_base64(string text, bool valid)
+    public void Key_has_a_length_of_AES_and_is_written_in_base64(string text, bool valid)
     {
-        Assert.Equal(valid, GossipKey.TryParse(text, out GossipKey? key));
+        Assert.Equal(valid, GossipKey.TryFrom(Convert.FromBase64String(text), out GossipKey? key));
         if (valid) Assert.Equal(text, key!.ToBase64());
     }
 

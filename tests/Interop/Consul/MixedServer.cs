@@ -147,7 +147,7 @@ internal sealed class MixedServer : IDisposable
     public async Task<string> ContentAsync(string path)
     {
         string text = await QueryAsync(path);
-        return text.Length == 0 ? "" : Ordered(JsonDocument.Parse(text).RootElement);
+        return text.Length == 0 ? "" : Ordered(JsonElement.Parse(text));
     }
 
     public void Dispose()

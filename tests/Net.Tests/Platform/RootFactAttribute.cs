@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Net.Tests.Platform;
@@ -6,7 +7,8 @@ namespace Consul.Fast.Net.Tests.Platform;
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class RootFactAttribute : FactAttribute
 {
-    public RootFactAttribute()
+    public RootFactAttribute([CallerFilePath] string? file = null, [CallerLineNumber] int line = -1)
+        : base(file, line)
     {
         if (!Environment.IsPrivilegedProcess || CurrentPlatform.IsPortable) Skip = "Changing owners needs root and the Linux platform";
     }

@@ -9,7 +9,7 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Net.Tests.Rpc;
 
 /// <summary>Tests the RPC client and server over real sockets and multiplexed sessions.</summary>
-public sealed class RpcOverTcpTests : AsyncDisposableTest
+public sealed class RpcOverTcpTests : IAsyncDisposable
 {
     private readonly TimerWheel _timers = new();
     private readonly ListLogger _logger = new();
@@ -30,7 +30,7 @@ public sealed class RpcOverTcpTests : AsyncDisposableTest
             new RpcDialer(new TcpDialer(pool: _blocks)), new RpcPoolSettings { Datacenter = "dc1" }, _timers, _logger, _blocks);
     }
 
-    public override async ValueTask DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _gate.TrySetResult();
         await _pool.DisposeAsync();

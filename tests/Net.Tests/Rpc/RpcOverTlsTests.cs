@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Consul.Fast.Net.Tests.Rpc;
 
 /// <summary>Tests RPCs over TLS: pooled RPCs with the dialer's certificate, and one-shot insecure RPCs without a certificate.</summary>
-public sealed class RpcOverTlsTests : AsyncDisposableTest
+public sealed class RpcOverTlsTests : IAsyncDisposable
 {
     private readonly TimerWheel _timers = new();
     private readonly TestCa _ca = new();
@@ -26,7 +26,7 @@ public sealed class RpcOverTlsTests : AsyncDisposableTest
         _pool = new RpcPool(new RpcDialer(dialer), new RpcPoolSettings { Datacenter = "dc1" }, _timers, NullLogger.Instance);
     }
 
-    public override async ValueTask DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _pool.DisposeAsync();
         await _server.DisposeAsync();

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Net.Tests.Rpc;
 
-public sealed class RpcPoolTests : AsyncDisposableTest
+public sealed class RpcPoolTests : IAsyncDisposable
 {
     private static readonly RpcServerAddress s_address = MemoryConnector.Address;
 
@@ -30,7 +30,7 @@ public sealed class RpcPoolTests : AsyncDisposableTest
 
     private MemorySession First => _connector.Sessions.First();
 
-    public override async ValueTask DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _gate.TrySetResult();
         await _pool.DisposeAsync();

@@ -19,7 +19,7 @@ public sealed class SlicedTlsStreamTests : IAsyncLifetime, IDisposable
     private SslStream _client = null!;
     private SslStream _server = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         using var ca = new TestCa();
         using X509Certificate2 certificate = ca.Server();
@@ -33,10 +33,11 @@ public sealed class SlicedTlsStreamTests : IAsyncLifetime, IDisposable
         _transport.Writes.Clear();
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _client.DisposeAsync();
         await _server.DisposeAsync();
+        Dispose();
     }
 
     public void Dispose() => _transport.Dispose();

@@ -17,7 +17,7 @@ public sealed class ConnectionReaderTests : IAsyncLifetime
 
     private PipeReader Input => _near.Input;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         (NetworkStream far, NetworkStream near) = await LoopbackStreams.CreateAsync();
         _far = far.Socket;
@@ -25,7 +25,7 @@ public sealed class ConnectionReaderTests : IAsyncLifetime
         _near = new TcpConnection(near, SystemNetwork.Wrap(near.Socket), null, _pool);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _far.Dispose();
         await _near.DisposeAsync();

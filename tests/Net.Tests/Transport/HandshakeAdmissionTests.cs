@@ -32,9 +32,13 @@ public sealed class HandshakeAdmissionTests : IAsyncLifetime, IDisposable
 
     private HandshakeQueue Queue => _port.Switch.Handshakes;
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => default;
 
-    public async Task DisposeAsync() => await _port.DisposeAsync();
+    public async ValueTask DisposeAsync()
+    {
+        await _port.DisposeAsync();
+        Dispose();
+    }
 
     public void Dispose()
     {

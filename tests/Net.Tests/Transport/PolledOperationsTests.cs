@@ -12,7 +12,7 @@ public sealed class PolledOperationsTests : IAsyncLifetime, IDisposable
     private ITcpSocket _near = null!;
     private ITcpSocket _far = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _listener.UsePoller(_poller);
         Task<ITcpSocket> accepted = _listener.AcceptAsync(CancellationToken.None).AsTask();
@@ -20,7 +20,11 @@ public sealed class PolledOperationsTests : IAsyncLifetime, IDisposable
         _far = await accepted.WaitAsync(Until.Deadline);
     }
 
-    public Task DisposeAsync() => Task.CompletedTask;
+    public ValueTask DisposeAsync()
+    {
+        Dispose();
+        return default;
+    }
 
     public void Dispose()
     {

@@ -10,13 +10,17 @@ public sealed class SocketPollerTests : IAsyncLifetime, IDisposable
     private NetworkStream _far = null!;
     private PolledSocket _polled = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         (_far, _near) = await LoopbackStreams.CreateAsync();
         _polled = _poller.Add(_near.Socket);
     }
 
-    public Task DisposeAsync() => Task.CompletedTask;
+    public ValueTask DisposeAsync()
+    {
+        Dispose();
+        return default;
+    }
 
     public void Dispose()
     {

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Reflection;
+using Xunit.Runner.InProc.SystemConsole;
 using Xunit.Sdk;
 
 namespace Consul.Fast.Tests;
@@ -11,6 +12,8 @@ namespace Consul.Fast.Tests;
 /// </summary>
 internal static class OwnProcess
 {
+    private const string Command = "own-process";
+
     private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(3);
 
     private static bool s_isInside;
@@ -35,7 +38,7 @@ internal static class OwnProcess
     {
         string[] arguments =
         [
-            typeof(OwnProcess).Assembly.Location, test.MetadataToken.ToString(CultureInfo.InvariantCulture),
+            Command, test.MetadataToken.ToString(CultureInfo.InvariantCulture),
             .. values.Select(static value => Convert.ToString(value, CultureInfo.InvariantCulture)!),
         ];
         using Process process = Process.Start(new ProcessStartInfo(Environment.ProcessPath!, arguments) { RedirectStandardError = true })!;
@@ -56,8 +59,10 @@ internal static class OwnProcess
         ? GC.GetTotalMemory(forceFullCollection: true)
         : throw new InvalidOperationException($"Memory is measured inside {nameof(OwnProcess)}.{nameof(RunAsync)}.");
 
-    /// <summary>The entry point of the child process. The test runner does not call it.</summary>
-    private static async Task<int> Main(string[] arguments)
+    private static Task<int> Main(string[] arguments) =>
+        arguments is [Command, .. var test] ? RunInsideAsync(test) : ConsoleRunner.Run(arguments);
+
+    private static async Task<int> RunInsideAsync(string[] arguments)
     {
         s_isInside = true;
         var test = (MethodInfo)typeof(OwnProcess).Module.ResolveMethod(int.Parse(arguments[0], CultureInfo.InvariantCulture))!;

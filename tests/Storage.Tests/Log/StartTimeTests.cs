@@ -10,7 +10,6 @@ using Consul.Fast.Storage.Snapshots;
 using Consul.Fast.Storage.State;
 using Consul.Fast.Storage.Watches;
 using Microsoft.Extensions.Logging.Abstractions;
-using Xunit.Abstractions;
 
 namespace Consul.Fast.Storage.Tests.Log;
 

@@ -35,7 +35,7 @@ public sealed class RecordedResultTests
     {
         using FileStream file = File.OpenRead(Path.Combine(AppContext.BaseDirectory, "Vectors", "refusals.jsonl.gz"));
         using var reader = new StreamReader(new GZipStream(file, CompressionMode.Decompress));
-        while (reader.ReadLine() is { } line) yield return JsonDocument.Parse(line).RootElement;
+        while (reader.ReadLine() is { } line) yield return JsonElement.Parse(line);
     }
 
     private static string GetText(object? result) => result switch

@@ -23,7 +23,7 @@ public sealed class FilteredHeaderTests : IAsyncLifetime
     private GuardedAgent _agent = null!;
     private string _narrow = "";
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _agent = await GuardedAgent.StartAsync();
         await new MatrixRequests(_agent).FillAsync();
@@ -33,7 +33,7 @@ public sealed class FilteredHeaderTests : IAsyncLifetime
         _narrow = await _agent.SecretAsync(Grant.Rules("key=other:read"));
     }
 
-    public async Task DisposeAsync() => await _agent.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _agent.DisposeAsync();
 
     [Fact]
     public async Task Every_filtered_route_has_the_header_only_for_a_token_that_lacks_permissions()

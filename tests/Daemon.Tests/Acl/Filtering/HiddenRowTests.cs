@@ -10,7 +10,7 @@ public sealed class HiddenRowTests : IAsyncLifetime
 
     private GuardedAgent _agent = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _agent = await GuardedAgent.StartAsync();
         await _agent.ManageAsync("PUT", "/v1/catalog/register", """
@@ -27,7 +27,7 @@ public sealed class HiddenRowTests : IAsyncLifetime
             "PUT", "/v1/config", """{"Kind":"service-intentions","Name":"db","Sources":[{"Name":"secret","Action":"allow"}]}""");
     }
 
-    public async Task DisposeAsync() => await _agent.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _agent.DisposeAsync();
 
     [Fact]
     public async Task Correct_and_wrong_guesses_get_the_same_response()

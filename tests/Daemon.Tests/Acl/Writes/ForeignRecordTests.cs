@@ -21,7 +21,7 @@ public sealed class ForeignRecordTests : IAsyncLifetime
 
     private GuardedAgent _agent = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _agent = await GuardedAgent.StartAsync();
         await _agent.ManageAsync("PUT", "/v1/catalog/register", $$"""
@@ -31,7 +31,7 @@ public sealed class ForeignRecordTests : IAsyncLifetime
         await _agent.ManageAsync("PUT", "/v1/config", """{"Kind":"service-defaults","Name":"db"}""");
     }
 
-    public Task DisposeAsync() => _agent.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _agent.DisposeAsync();
 
     [Theory]
     [InlineData("catalog/register", $$"""{"ID":"{{NodeId}}","Node":"mine","Address":"10.0.0.2"}""", "'node:write' on \"other\"")]

@@ -7,7 +7,7 @@ using Consul.Fast.Gossip.Wire;
 
 namespace Consul.Fast.Daemon.Tests.Agent.Execution;
 
-public sealed class RemoteExecutionTests : AsyncDisposableTest
+public sealed class RemoteExecutionTests : IAsyncDisposable
 {
     private readonly ScriptLauncher _scripts = new();
     private readonly LogLines _log = new();
@@ -16,7 +16,7 @@ public sealed class RemoteExecutionTests : AsyncDisposableTest
 
     public RemoteExecutionTests() => _execution = new RemoteExecution("dc1", "n1", _keys.Calls, new TokenStore(), _scripts, _log);
 
-    public override async ValueTask DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _execution.DisposeAsync();
         _scripts.Dispose();

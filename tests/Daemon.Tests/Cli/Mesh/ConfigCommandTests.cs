@@ -27,13 +27,13 @@ public sealed class ConfigCommandTests : IAsyncLifetime
     private readonly string _directory = Directory.CreateTempSubdirectory("config-entries-").FullName;
     private TestServer _server = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _server = await TestServer.StartAsync(isEmpty: true);
         foreach ((string name, string text) in s_files) await File.WriteAllTextAsync(Path.Combine(_directory, name), text);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         Directory.Delete(_directory, recursive: true);
         await _server.DisposeAsync();

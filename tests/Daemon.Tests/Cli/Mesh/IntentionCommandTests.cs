@@ -37,7 +37,7 @@ public sealed partial class IntentionCommandTests
         var wrong = new List<string>();
         foreach (string line in File.ReadLines(Path.Combine(AppContext.BaseDirectory, "Vectors/mesh/cli-intentions.jsonl")))
         {
-            JsonElement recorded = JsonDocument.Parse(line).RootElement;
+            JsonElement recorded = JsonElement.Parse(line);
             string[] args = [.. recorded.GetProperty("args").EnumerateArray().Select(arg => arg.GetString()!.Replace("i.json", file))];
             // The row in `Later` is stripped from the actual output, because the recording created that intention later.
             string expected = Text(recorded, "stdout") + Text(recorded, "stderr") + recorded.GetProperty("exit").GetInt32();

@@ -24,7 +24,7 @@ public sealed class ClientLookupTests : IAsyncLifetime
     private Responder _responder = null!;
     private string _token = "";
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _leader = await GuardedAgent.StartAsync();
         _port = TestPort.Open(_leader.Server);
@@ -37,7 +37,7 @@ public sealed class ClientLookupTests : IAsyncLifetime
         await _leader.ManageAsync("POST", "/v1/query", """{"Name":"q","Service":{"Service":"web"}}""");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _client.DisposeAsync();
         await _port.DisposeAsync();

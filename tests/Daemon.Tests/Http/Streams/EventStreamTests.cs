@@ -35,12 +35,13 @@ public sealed class EventStreamTests : IAsyncLifetime, IDisposable
 
     public static TheoryData<string> Transports => ["http", "kestrel", "https", "h2"];
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => default;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _streams.Dispose();
         if (_server is not null) await _server.DisposeAsync();
+        Dispose();
     }
 
     public void Dispose()

@@ -13,7 +13,7 @@ public sealed class OutageTrackerTests : IAsyncLifetime
     private OutageTracker _tracker = null!;
     private bool _isUpToDate = true;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _server = await TestServer.StartAsync();
         _tracker = new OutageTracker(_time, () => _isUpToDate ? _server.Store.Current : null);
@@ -22,7 +22,7 @@ public sealed class OutageTrackerTests : IAsyncLifetime
         _tracker.Update();
     }
 
-    public async Task DisposeAsync() => await _server.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _server.DisposeAsync();
 
     [Fact]
     public void Failure_in_the_first_sample_has_no_known_start()

@@ -91,7 +91,7 @@ public sealed partial class UiEndpointTests
         await using HttpTestServer server = await StartAsync(s_options with { Ui = new() { Enabled = true, ContentPath = root } }, new UiConfig { Enabled = true, ContentPath = root });
         string page = (await server.GetRawAsync(root + "dc1/services")).Body;
         string settings = System.Net.WebUtility.HtmlDecode(Settings().Match(page).Groups[1].Value);
-        Assert.Equal(interfaceRoot, JsonDocument.Parse(settings).RootElement.GetProperty("api").GetString());
+        Assert.Equal(interfaceRoot, JsonElement.Parse(settings).GetProperty("api").GetString());
         // Keys may contain empty segments, which are preserved in their URL.
         RawResponse odd = await server.GetRawAsync(root + "dc1/kv/a//b/%2E/edit");
         Assert.Equal((200, true), (odd.Status, odd.Body.Contains("<base href=\"../../../../../../\">", StringComparison.Ordinal)));

@@ -14,7 +14,7 @@ namespace Consul.Fast.Daemon.Tests.Server.Admission;
 /// <summary>
 /// Tests which servers without a cluster ID the leader adds, and which peers' Raft requests a server accepts. Server 1 is the local server.
 /// </summary>
-public sealed class ServerAdmissionTests : AsyncDisposableTest, IServerProbe
+public sealed class ServerAdmissionTests : IAsyncDisposable, IServerProbe
 {
     private const string Foreign = "because it has Raft state of another cluster";
 
@@ -33,7 +33,7 @@ public sealed class ServerAdmissionTests : AsyncDisposableTest, IServerProbe
         _admission = new ServerAdmission(_fixture.Raft, _fixture, _history, this, _fence, TimeProvider.System);
     }
 
-    public override ValueTask DisposeAsync() => _fixture.DisposeAsync();
+    public ValueTask DisposeAsync() => _fixture.DisposeAsync();
 
     [Theory]
     [InlineData(0, true)]

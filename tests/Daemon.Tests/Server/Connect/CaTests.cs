@@ -22,13 +22,13 @@ public sealed class CaTests : IAsyncLifetime
     private TestServer _server = null!;
     private CertificateAuthority _ca = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _server = await TestServer.StartAsync();
         _ca = await StartAsync(_server);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _ca.StopAsync();
         await _server.DisposeAsync();

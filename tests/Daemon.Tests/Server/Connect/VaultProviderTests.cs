@@ -30,7 +30,7 @@ public sealed class VaultProviderTests : IAsyncLifetime
 
     private CARoot Root => _server.Store.Current.ActiveCaRoot!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _server = await TestServer.StartAsync(time: _time);
         var options = new ConnectOptions
@@ -44,7 +44,7 @@ public sealed class VaultProviderTests : IAsyncLifetime
         Assert.Null(await _ca.StartAsync(CancellationToken.None));
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _ca.StopAsync();
         await _server.DisposeAsync();

@@ -15,14 +15,14 @@ public sealed class DatacenterTests : IAsyncLifetime
     private TestServer _there = null!;
     private TestPort _port = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _here = await TestServer.StartAsync();
         _there = await TestServer.StartAsync(name: "n2", datacenter: "dc2");
         _port = TestPort.Open(_there);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _here.DisposeAsync();
         await _port.DisposeAsync();

@@ -17,7 +17,7 @@ public sealed class ForwardingTests : IAsyncLifetime
     private TestServer _follower = null!;
     private TestPort _port = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _leader = await TestServer.StartAsync();
         _port = TestPort.Open(_leader);
@@ -27,7 +27,7 @@ public sealed class ForwardingTests : IAsyncLifetime
         _follower.Raft.KnownLeader = _follower.Know("n1", _port.Address);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _follower.DisposeAsync();
         await _port.DisposeAsync();

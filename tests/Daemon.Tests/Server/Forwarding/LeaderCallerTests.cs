@@ -16,13 +16,13 @@ public sealed class LeaderCallerTests : IAsyncLifetime
     private readonly JumpingTime _time = new();
     private TestServer _server = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _server = await TestServer.StartAsync(options: new() { RpcHoldTimeout = Hold }, time: _time, name: "n2");
         _server.Raft.Role = RaftRole.Follower;
     }
 
-    public async Task DisposeAsync() => await _server.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _server.DisposeAsync();
 
     [Theory]
     [InlineData("No cluster leader", true, true)]

@@ -12,14 +12,14 @@ public sealed class ReadIndexCallerTests : IAsyncLifetime
     private TestServer _follower = null!;
     private ReadIndexCaller _caller = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _follower = await TestServer.StartAsync(name: "n2");
         _follower.Raft.Role = RaftRole.Follower;
         _caller = new ReadIndexCaller(_follower, _follower.Route, _follower.Pool, static () => Task.CompletedTask, NullLogger.Instance);
     }
 
-    public async Task DisposeAsync() => await _follower.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _follower.DisposeAsync();
 
     [Fact]
     public async Task Follower_that_has_the_commit_index_is_confirmed()

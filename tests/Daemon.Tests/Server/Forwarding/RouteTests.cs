@@ -16,14 +16,14 @@ public sealed class RouteTests : IAsyncLifetime
 
     private TestServer _server = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _server = await TestServer.StartAsync(options: new() { RpcHoldTimeout = TimeSpan.Zero });
         _server.Raft.Role = RaftRole.Follower;
         _server.Raft.LastContact = FakeConsensus.Ago(seconds: 0);
     }
 
-    public async Task DisposeAsync() => await _server.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _server.DisposeAsync();
 
     [Fact]
     public async Task Reads_go_to_the_leader_unless_stale_is_allowed()

@@ -23,9 +23,9 @@ public sealed class HistoryApiTests : IAsyncLifetime
 
     private KvHistoryRule StoredRule => Assert.Single(_server.Store.Current.KvHistoryRules(watches: null).Value);
 
-    public async Task InitializeAsync() => _server = await TestServer.StartAsync(time: _time);
+    public async ValueTask InitializeAsync() => _server = await TestServer.StartAsync(time: _time);
 
-    public Task DisposeAsync() => _server.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _server.DisposeAsync();
 
     [Fact]
     public async Task Recursive_delete_beyond_all_limits_is_undone_by_one_command()

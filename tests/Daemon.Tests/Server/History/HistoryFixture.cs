@@ -18,9 +18,13 @@ public abstract class HistoryFixture : IAsyncLifetime
 
     protected ulong LastIndex => Server.Raft.LastIndex;
 
-    public async Task InitializeAsync() => Server = await TestServer.StartAsync(time: _skewed);
+    public async ValueTask InitializeAsync() => Server = await TestServer.StartAsync(time: _skewed);
 
-    public Task DisposeAsync() => Server.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync()
+    {
+        GC.SuppressFinalize(this);
+        return Server.DisposeAsync();
+    }
 
     protected void StepWallClock(TimeSpan step) => _skewed.StepWallClock(step);
 

@@ -28,9 +28,9 @@ public sealed class HistoryPropertyTests : IAsyncLifetime
 
     private ulong LastIndex => _server.Raft.LastIndex;
 
-    public async Task InitializeAsync() => _server = await TestServer.StartAsync(time: _time);
+    public async ValueTask InitializeAsync() => _server = await TestServer.StartAsync(time: _time);
 
-    public Task DisposeAsync() => _server.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _server.DisposeAsync();
 
     [Theory]
     [Trait("Suite", "Long")]

@@ -13,9 +13,9 @@ public sealed class KeyPageTests : IAsyncLifetime
 {
     private TestServer _server = null!;
 
-    public async Task InitializeAsync() => _server = await TestServer.StartAsync();
+    public async ValueTask InitializeAsync() => _server = await TestServer.StartAsync();
 
-    public async Task DisposeAsync() => await _server.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _server.DisposeAsync();
 
     [Fact]
     public async Task Key_listing_is_paginated()
@@ -130,7 +130,7 @@ public sealed class KeyPageTests : IAsyncLifetime
     {
         Reply reply = await _server.GetAsync("/v1/internal/ui/keys?" + query);
         Assert.Equal(200, reply.Status);
-        Assert.NotEqual(default, JsonDocument.Parse(reply.Body).RootElement);
+        Assert.NotEqual(default, JsonElement.Parse(reply.Body));
         return reply.Body;
     }
 }

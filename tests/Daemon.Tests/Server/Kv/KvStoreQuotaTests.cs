@@ -16,13 +16,13 @@ public sealed class KvStoreQuotaTests : IAsyncLifetime
 
     private long Size => _server.KvQuota.Measure(_server.Store.Current);
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _server = await TestServer.StartAsync();
         await AcceptAsync("/v1/kv/big", Value(Length));
     }
 
-    public async Task DisposeAsync() => await _server.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _server.DisposeAsync();
 
     [Fact]
     public async Task Writes_that_grow_a_full_store_are_rejected_until_a_key_is_deleted()

@@ -27,14 +27,14 @@ public sealed class KvTtlTests : IAsyncLifetime
 
     private ClusterState State => _server.Store.Current;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _time = new SkewedTime(_clock) { Timers = _timers };
         _server = await TestServer.StartAsync(time: _time);
         _expirer = new KeyExpirer(_server, _server.Commands, NullLogger.Instance);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _expirer.StopAsync();
         await _server.DisposeAsync();

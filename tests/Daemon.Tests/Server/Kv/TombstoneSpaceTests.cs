@@ -15,14 +15,14 @@ public sealed class TombstoneSpaceTests : IAsyncLifetime
 
     private int Tombstones => _server.Store.Current.TombstoneIndexes(ulong.MaxValue).Count;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _server = await TestServer.StartAsync(memoryLimit: 200_000);
         _server.KvQuota.ConfiguredLimit = 100_000;
         _reaper = new TombstoneReaper(_server.Store, _server.Commands, _time, NullLogger.Instance) { Quota = _server.KvQuota };
     }
 
-    public async Task DisposeAsync() => await _server.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _server.DisposeAsync();
 
     [Fact]
     public async Task Queue_that_would_fill_the_store_in_three_minutes_is_never_rejected()

@@ -28,9 +28,9 @@ public sealed class JwtValidatorTests : IAsyncLifetime
 
     private long Now => _time.GetUtcNow().ToUnixTimeSeconds();
 
-    public async Task InitializeAsync() => _provider = await Provider.StartAsync();
+    public async ValueTask InitializeAsync() => _provider = await Provider.StartAsync();
 
-    public async Task DisposeAsync() => await _provider.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _provider.DisposeAsync();
 
     [Theory]
     [InlineData("""{}""", "exactly one of 'JWTValidationPubKeys', 'JWKSURL', or 'OIDCDiscoveryURL' must be set for type \"jwt\"")]

@@ -12,9 +12,9 @@ public sealed class KubernetesValidatorTests : IAsyncLifetime
     private readonly Accounts _accounts = new();
     private Provider _api = null!;
 
-    public async Task InitializeAsync() => _api = await Provider.StartAsync(_accounts.Map);
+    public async ValueTask InitializeAsync() => _api = await Provider.StartAsync(_accounts.Map);
 
-    public async Task DisposeAsync() => await _api.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _api.DisposeAsync();
 
     [Theory]
     [InlineData("", "CA", "JWT", "Config.Host is required")]

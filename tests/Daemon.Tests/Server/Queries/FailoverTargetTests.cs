@@ -12,7 +12,7 @@ public sealed class FailoverTargetTests : IAsyncLifetime
     private readonly List<string> _queried = [];
     private TestServer _server = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _server = await TestServer.StartAsync(new HttpOptions { ApiVersion = ApiVersion.V121 });
         _server.KnownDatacenters = ["dc1", "dc2", "dc3"];
@@ -24,7 +24,7 @@ public sealed class FailoverTargetTests : IAsyncLifetime
         };
     }
 
-    public async Task DisposeAsync() => await _server.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _server.DisposeAsync();
 
     [Fact]
     public async Task Targets_are_returned_as_specified_and_queried_in_order()

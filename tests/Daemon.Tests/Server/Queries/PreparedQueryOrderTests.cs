@@ -18,7 +18,7 @@ public sealed class PreparedQueryOrderTests : IAsyncLifetime
 
     private TestServer _server = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _server = await TestServer.StartAsync();
         foreach (string node in new[] { "a", "b", "c" }) await RegisterAsync(node);
@@ -27,7 +27,7 @@ public sealed class PreparedQueryOrderTests : IAsyncLifetime
         Assert.Null((await _server.Services.CallAsync(PreparedQueryMethods.Apply, create)).Error);
     }
 
-    public async Task DisposeAsync() => await _server.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _server.DisposeAsync();
 
     [Theory]
     [InlineData("", "abc acb bac bca cab cba")]

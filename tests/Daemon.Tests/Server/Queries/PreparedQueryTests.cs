@@ -12,7 +12,7 @@ public sealed class PreparedQueryTests : IAsyncLifetime
 
     private TestServer _server = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _server = await TestServer.StartAsync();
         await RegisterAsync("n1", "web1", "passing", "a", "v1");
@@ -20,7 +20,7 @@ public sealed class PreparedQueryTests : IAsyncLifetime
         await RegisterAsync("n3", "web3", "critical", "a");
     }
 
-    public async Task DisposeAsync() => await _server.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _server.DisposeAsync();
 
     [Fact]
     public async Task Query_is_created_shown_changed_and_deleted()

@@ -28,7 +28,7 @@ public sealed class ConfigEntryReplicatorTests : IAsyncLifetime
     /// <summary>An entry that exists in the primary datacenter but is omitted from its list reply.</summary>
     private IConfigEntry? _unlisted;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _server = await TestServer.StartAsync(datacenter: "dc2", routing: new PrimaryRouting(isEnabled: false, "dc2", "dc1", static () => false));
         _primary = TestPort.Open(new MethodTable()
@@ -39,7 +39,7 @@ public sealed class ConfigEntryReplicatorTests : IAsyncLifetime
         _server.Datacenters.Add("dc1", "n1", _primary.Address);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _server.DisposeAsync();
         await _primary.DisposeAsync();

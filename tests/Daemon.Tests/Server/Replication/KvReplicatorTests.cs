@@ -23,7 +23,7 @@ public sealed class KvReplicatorTests : IAsyncLifetime
 
     private string Keys => string.Join(' ', Copies.Select(static entry => Encoding.UTF8.GetString(entry.Key["dst/".Length..])));
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _fixture = await ReplicationFixture.StartAsync();
         await _fixture.SetRulesAsync(ReadAll);
@@ -32,7 +32,7 @@ public sealed class KvReplicatorTests : IAsyncLifetime
         await ChangeLeaderAsync();
     }
 
-    public async Task DisposeAsync() => await _fixture.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _fixture.DisposeAsync();
 
     [Fact]
     public async Task Values_and_flags_are_replicated_without_TTLs_or_excluded_keys()

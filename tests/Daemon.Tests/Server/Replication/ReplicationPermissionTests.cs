@@ -29,14 +29,14 @@ public sealed class ReplicationPermissionTests : IAsyncLifetime
 
     private int EntryCount => State.ConfigEntries(ConfigEntryKinds.All, watches: null).Value.Count;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _fixture = await ReplicationFixture.StartAsync();
         await _fixture.PutAsync("/v1/config", """{"Kind":"service-defaults","Name":"db"}""");
         await _fixture.PutAsync("/v1/config", Intentions);
     }
 
-    public async Task DisposeAsync() => await _fixture.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _fixture.DisposeAsync();
 
     [Theory]
     [InlineData("""acl = "write" """, ServiceRead)]

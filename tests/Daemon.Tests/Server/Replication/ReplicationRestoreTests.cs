@@ -26,9 +26,9 @@ public sealed class ReplicationRestoreTests : IAsyncLifetime
     private AclReplicator<TokenStub, AclToken> Tokens =>
         new(new ReplicatedTokens(), _fixture.Secondary.AclContext!, () => _fixture.Token, NullLogger.Instance);
 
-    public async Task InitializeAsync() => _fixture = await ReplicationFixture.StartAsync();
+    public async ValueTask InitializeAsync() => _fixture = await ReplicationFixture.StartAsync();
 
-    public async Task DisposeAsync() => await _fixture.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _fixture.DisposeAsync();
 
     [Theory]
     [InlineData(false)]

@@ -14,14 +14,14 @@ public sealed class ReleasedStateTests : IAsyncLifetime
 {
     private TestServer _server = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _server = await TestServer.StartAsync();
         await _server.PutAsync("/v1/kv/a", "1");
         await _server.PutAsync("/v1/catalog/register", """{"Node":"n2","Address":"10.0.0.2","Service":{"Service":"web"}}""");
     }
 
-    public async Task DisposeAsync() => await _server.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _server.DisposeAsync();
 
     [Theory]
     [InlineData("/v1/kv/a?stale")]

@@ -209,7 +209,7 @@ public sealed class MeshSourcesTests(MeshSourcesTests.Cluster cluster) : IClassF
 
         internal WatchedAgent Client { get; private set; } = null!;
 
-        public async Task InitializeAsync()
+        public async ValueTask InitializeAsync()
         {
             using var ca = new TestCa();
             using X509Certificate2 certificate = ca.Server();
@@ -234,7 +234,7 @@ public sealed class MeshSourcesTests(MeshSourcesTests.Cluster cluster) : IClassF
             await Server.PutAsync("connect/intentions/exact?source=web&destination=db", """{"Action": "allow"}""");
         }
 
-        public async Task DisposeAsync()
+        public async ValueTask DisposeAsync()
         {
             await Client.DisposeAsync();
             await Server.DisposeAsync();

@@ -1,5 +1,3 @@
-using Xunit.Abstractions;
-
 namespace Consul.Fast.Simulation.Tests.Raft.Mutations;
 
 /// <summary>Mutation tests: checks that the simulator detects each bug injected into the Raft core.</summary>
