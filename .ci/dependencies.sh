@@ -25,9 +25,12 @@ install_debian() {
     done
 }
 
-# A Node.js from another source conflicts with Debian's packages.
+# Debian's Node.js is too old.
 install_npm() {
-    command -v npm >/dev/null || install_debian nodejs npm
+    [[ $(node --version 2>/dev/null) =~ ^v([0-9]+) ]] && [ "${BASH_REMATCH[1]}" -ge 26 ] && return 0
+    [ -d artifacts/nodejs/bin ] || micromamba create -y -q -p "$PWD/artifacts/nodejs" -c conda-forge nodejs=26 ||
+        { echo "install Node.js 26 or later, or micromamba"; return 1; }
+    PATH=$PWD/artifacts/nodejs/bin:$PATH
 }
 
 # install_conda VARIABLE FOLDER PACKAGE...: installs a peer, unless its variable already names one.
@@ -84,17 +87,18 @@ PEERS
 }
 
 # compile_release COMMIT KIND ARCHIVE: compiles outside the checkout, away from its build settings. KIND is jit or native.
+# The installed SDK compiles a release for an earlier .NET too. Its JIT build then runs on the installed runtime.
 compile_release() (
     source=$(mktemp -d) || exit 1
     trap 'rm -rf "$source"' EXIT
-    options=("$source/src/Daemon" -c Release -v quiet -clp:NoSummary -p:RunAnalyzers=false)
-    git archive "$1" | tar -x -C "$source" || exit 1
+    options=("$source/src/Daemon" -c Release -v quiet -clp:NoSummary -p:RunAnalyzers=false -p:TreatWarningsAsErrors=false)
+    git archive "$1" | tar -x -C "$source" --exclude=global.json || exit 1
     if [ "$2" = native ]; then
         echo "$1: compiling the native binary, which takes five to ten minutes"
         install_debian $compiler_packages && dotnet publish "${options[@]}" --use-current-runtime -o "$source/published" &&
             tar -czf "$3" -C "$source/published" consul-fast
     else
-        dotnet build "${options[@]}" && tar -czf "$3" -C "$source/src/Daemon/bin/Release/net11.0" .
+        dotnet build "${options[@]}" -p:RollForward=Major && tar -czf "$3" -C "$source"/src/Daemon/bin/Release/net* .
     fi
 )
 
