@@ -57,12 +57,7 @@ internal static class AgentDialer
 
     private static X509ChainPolicy CreateChainPolicy(AgentSettings settings)
     {
-        // On Linux, .NET's check of the dates depends on the time zone (dotnet/runtime issue 109039). VerifyCertificate replaces it.
-        var policy = new X509ChainPolicy
-        {
-            RevocationMode = X509RevocationMode.NoCheck,
-            VerificationFlags = X509VerificationFlags.IgnoreNotTimeValid,
-        };
+        var policy = new X509ChainPolicy { RevocationMode = X509RevocationMode.NoCheck };
         if ((settings.CaFile ?? settings.CaPath) is not { } location) return policy;
         policy.TrustMode = X509ChainTrustMode.CustomRootTrust;
         X509Certificate2Collection roots = policy.CustomTrustStore;
@@ -74,21 +69,9 @@ internal static class AgentDialer
     private static bool VerifyCertificate(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
         if (chain is null) return false;
-        if (errors != SslPolicyErrors.None)
-        {
-            IEnumerable<string> details = chain.ChainStatus.Select(static status => $", {status.Status}");
-            throw new AuthenticationException($"The agent's certificate chain is invalid: {errors}{string.Concat(details)}.");
-        }
-
-        DateTime now = DateTime.UtcNow;
-        foreach (X509Certificate2 link in chain.ChainElements.Select(static element => element.Certificate))
-        {
-            (DateTime start, DateTime end) = (link.NotBefore.ToUniversalTime(), link.NotAfter.ToUniversalTime());
-            if (now < start || now > end)
-                throw new AuthenticationException($"The certificate {link.Subject} is valid only from {start:u} to {end:u}.");
-        }
-
-        return true;
+        if (errors == SslPolicyErrors.None) return true;
+        IEnumerable<string> details = chain.ChainStatus.Select(static status => $", {status.Status}");
+        throw new AuthenticationException($"The agent's certificate chain is invalid: {errors}{string.Concat(details)}.");
     }
 
     private static SslStreamCertificateContext LoadClientCertificate(string certificateFile, string keyFile)
@@ -99,7 +82,7 @@ internal static class AgentDialer
             chain.ImportFromPemFile(certificateFile);
             var leaf = X509Certificate2.CreateFromPemFile(certificateFile, keyFile);
             // Windows cannot use an ephemeral key for TLS.
-            if (OperatingSystem.IsWindows()) leaf = new X509Certificate2(leaf.Export(X509ContentType.Pkcs12));
+            if (OperatingSystem.IsWindows()) leaf = X509CertificateLoader.LoadPkcs12(leaf.Export(X509ContentType.Pkcs12), password: null);
             return SslStreamCertificateContext.Create(leaf, chain, offline: true);
         }
         catch (Exception ex) when (ex is CryptographicException or ArgumentException)

@@ -58,15 +58,9 @@ internal sealed class PidFile : IDisposable
 
     private static bool IsRunning(int id)
     {
-        try
-        {
-            using var process = Process.GetProcessById(id);
-            return true;
-        }
-        catch (ArgumentException)
-        {
-            return false;
-        }
+        bool isRunning = Process.TryGetProcessById(id, out Process? process);
+        process?.Dispose();
+        return isRunning;
     }
 
     /// <summary>Returns null if the file is missing or unreadable, or has no process ID.</summary>

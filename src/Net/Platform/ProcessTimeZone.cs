@@ -4,9 +4,7 @@ namespace Consul.Fast.Net.Platform;
 
 /// <summary>Makes the validity of certificates independent of the host's time zone, by running the process in UTC.</summary>
 /// <remarks>
-/// To verify a chain on Linux, .NET converts the time to its local zone, and libc converts it back (dotnet/runtime issue 109039). The two
-/// disagree if <c>TZ</c> is a POSIX rule such as <c>CST-8</c>, which only libc reads, and after a change of the zone, which only libc sees.
-/// Checking the dates afterwards would not suffice, because OpenSSL also uses that time to choose between issuers.
+/// .NET returns a certificate's dates in local time, so their difference is wrong by an hour across a change of daylight saving time.
 /// </remarks>
 public static class ProcessTimeZone
 {

@@ -126,9 +126,8 @@ internal sealed class InitRebuildCommand : HostFilesCommand
     {
         if (_gossipKey.IsSet)
         {
-            Span<byte> key = stackalloc byte[32];
-            return Convert.TryFromBase64String(_gossipKey.Value, key, out int length) && length is 16 or 24 or 32
-                ? Convert.ToBase64String(key[..length]) : throw new CommandException("-gossip-key must be 16, 24 or 32 bytes in Base64.");
+            return JsonBase64.TryDecode(_gossipKey.Value.Trim(), out byte[] key, out _) && key.Length is 16 or 24 or 32
+                ? Convert.ToBase64String(key) : throw new CommandException("-gossip-key must be 16, 24 or 32 bytes in Base64.");
         }
 
         return hosts.Select(static host => host.GossipKey).Where(static key => key.Length > 0).Distinct().ToArray() is [string only]

@@ -206,7 +206,7 @@ internal sealed class HclLexer(string text, bool crEndsComment = true)
         }
 
         if (!Rune.IsValid(code)) throw new HclException(line, column, "illegal char escape");
-        value.Append(new Rune(code).ToString());
+        value.Append(new Rune(code));
     }
 
     private HclToken ReadHereDocument()

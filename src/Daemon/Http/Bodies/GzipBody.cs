@@ -65,7 +65,7 @@ internal static class GzipBody
     /// <summary>Decompresses a precompressed body for a client that does not accept gzip.</summary>
     public static ReadOnlyMemory<byte> Unpack(ReadOnlyMemory<byte> gzip)
     {
-        using var input = new GZipStream(new MemoryStream(gzip.ToArray()), CompressionMode.Decompress);
+        using var input = new GZipStream(new ReadOnlyMemoryStream(gzip), CompressionMode.Decompress);
         using var body = new MemoryStream();
         input.CopyTo(body);
         return body.GetBuffer().AsMemory(0, (int)body.Length);

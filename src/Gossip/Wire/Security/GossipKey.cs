@@ -25,14 +25,6 @@ public sealed class GossipKey : IEquatable<GossipKey>
         return key is not null;
     }
 
-    /// <summary>Parses a key in standard padded base64.</summary>
-    public static bool TryParse(string text, [NotNullWhen(true)] out GossipKey? key)
-    {
-        Span<byte> bytes = stackalloc byte[48];
-        key = null;
-        return text.Length <= 64 && Convert.TryFromBase64String(text, bytes, out int written) && TryFrom(bytes[..written], out key);
-    }
-
     /// <summary>Returns the base64 form used in key lists and the keyring file.</summary>
     public string ToBase64() => Convert.ToBase64String(_bytes);
 

@@ -132,7 +132,7 @@ internal sealed class PortableProcess : SpawnedProcess
         }
     }
 
-    /// <summary>.NET cannot signal a process, so every request to stop is a kill.</summary>
+    /// <summary>Windows has no signal that asks a process to stop, so every request to stop is a kill.</summary>
     private sealed class Group : IProcessGroup
     {
         private readonly PortableProcess _leader;
