@@ -126,7 +126,8 @@ internal sealed class Peer(RaftServer server, ulong nextIndex, TimeSpan now)
     public void Fail(TimeSpan now, TimeSpan sentAt)
     {
         Pipelining = false;
-        if (sentAt <= _failedAt) return;
+        // A request from the same clock tick is a retry if the pause has been cleared. Without a new one, it would repeat at once.
+        if (sentAt < _failedAt || (sentAt == _failedAt && now < PausedUntil)) return;
         _failedAt = now;
         Failures++;
         PausedUntil = now + Backoff(Failures);

@@ -80,6 +80,21 @@ public class LeaderTests
     }
 
     [Fact]
+    public void Retry_that_fails_within_the_same_clock_tick_is_followed_by_a_pause()
+    {
+        TimeSpan now = TimeSpan.FromSeconds(1);
+        var peer = new Peer(new RaftServer(Suffrage.Voter, "b", "b"), nextIndex: 1, now);
+        peer.Fail(now, sentAt: now);
+        peer.Fail(now, sentAt: now);
+        Assert.Equal(1, peer.Failures);
+
+        peer.Wake(now);
+        peer.Fail(now, sentAt: now);
+
+        Assert.Equal(now + Peer.Backoff(2), peer.PausedUntil);
+    }
+
+    [Fact]
     public void Appends_are_pipelined_only_after_the_first_success()
     {
         CoreFixture fixture = CoreFixture.Leader();
