@@ -8,6 +8,8 @@ internal sealed class ChildProcess : IDisposable
 {
     private readonly SpawnedProcess _process;
     private CancellationTokenRegistration _end;
+    private CancellationToken _stop;
+    private Action<string>? _killFailed;
 
     private ChildProcess(SpawnedProcess process) => _process = process;
 
@@ -38,16 +40,22 @@ internal sealed class ChildProcess : IDisposable
 
     /// <summary>Kills the command and its descendants when the token is canceled, synchronously on the canceling thread.</summary>
     /// <param name="failed">Called with the error if the kill fails.</param>
-    public void EndWith(Action<string> failed, CancellationToken stop) => _end = stop.UnsafeRegister(
-        _ =>
-        {
-            if (_process.Kill() is { } error) failed(error);
-        },
-        null);
+    public void EndWith(Action<string> failed, CancellationToken stop)
+    {
+        (_killFailed, _stop) = (failed, stop);
+        _end = stop.UnsafeRegister(_ => Kill(), null);
+    }
 
     public void Dispose()
     {
+        // The same cancellation may have ended the caller's read first, before it has reached this registration.
+        if (_stop.IsCancellationRequested && _end.Unregister()) Kill();
         _end.Dispose();
         _process.Dispose();
+    }
+
+    private void Kill()
+    {
+        if (_process.Kill() is { } error) _killFailed!(error);
     }
 }

@@ -11,6 +11,20 @@ public sealed class ScriptCheckTests : IDisposable
 
     public void Dispose() => _harness.Dispose();
 
+    [Fact]
+    public async Task Command_is_killed_although_its_cancellation_disposes_it_first()
+    {
+        using var stop = new CancellationTokenSource();
+        ChildProcess child = ChildProcess.Start(new ScriptCommand(["sleep", "60"]), out _)!;
+        child.EndWith(Assert.Fail, stop.Token);
+        // The latest registration runs first.
+        stop.Token.Register(child.Dispose);
+
+        await stop.CancelAsync();
+
+        Assert.NotEqual(0, (await child.EndAsync().WaitAsync(Until.Deadline)).Code);
+    }
+
     [Theory]
     [InlineData(0, "passing")]
     [InlineData(1, "warning")]
