@@ -11,9 +11,7 @@ internal sealed class FairTransport(PipeReader input, PipeWriter output, Socket 
 {
     public PipeReader Input { get; } = new Reader(input, socket);
 
-    public PipeWriter Output => Rejections;
-
-    public RejectionWriter Rejections { get; } = new(output);
+    public PipeWriter Output => output;
 
     private sealed class Reader(PipeReader input, Socket socket) : PipeReader
     {

@@ -201,10 +201,10 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
         IDuplexPipe unread = new DuplexPipe(_input.Reader, new HttpsWriter(PipeWriter.Create(Output, s_output), this));
         if (!Unread.IsEmpty) unread = new ResumedTransport(Unread, unread);
         Http1Reader? http1 = IsHttp2 ? null : new Http1Reader(unread.Input, Deadline, _inputEnded.Token);
-        var transport = new FairTransport(http1 ?? unread.Input, unread.Output, Socket);
+        RejectionWriter? rejections = IsHttp2 ? null : new RejectionWriter(unread.Output);
         Features.Set(http1);
-        Features.Set(transport.Rejections);
-        return transport;
+        Features.Set(rejections);
+        return new FairTransport(http1 ?? unread.Input, rejections ?? unread.Output, Socket);
     }
 
     /// <summary>Returns false if the connection is aborted while it waits.</summary>

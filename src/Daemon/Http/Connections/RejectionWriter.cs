@@ -5,15 +5,17 @@ using System.Text;
 namespace Consul.Fast.Daemon.Http;
 
 /// <summary>
-/// Rewrites Kestrel's responses to malformed requests, which never reach the application and get only a bare status. Clients that speak TLS
-/// to the HTTP port, or send oversized headers, get the same error text as from Go's server.
+/// Rewrites Kestrel's responses to malformed HTTP/1 requests, which never reach the application and get only a bare status. Clients that
+/// speak TLS to the HTTP port, or send oversized headers, get the same error text as from Go's server.
 /// </summary>
 internal sealed class RejectionWriter(PipeWriter output) : PipeWriter
 {
     private const int LineStart = 9;
-    private const int DateLength = 29;
 
     private Memory<byte> _handed;
+
+    /// <summary>Whether the rest of Kestrel's response is dropped. The connection closes after it.</summary>
+    private bool _isReplaced;
 
     /// <summary>Set while the application is responding; its output is passed through unchanged.</summary>
     public bool IsResponding { get; set; }
@@ -29,9 +31,10 @@ internal sealed class RejectionWriter(PipeWriter output) : PipeWriter
 
     public override void Advance(int bytes)
     {
+        if (_isReplaced) return;
         if (!IsResponding && bytes <= _handed.Length && GetStatus(_handed.Span[..bytes]) is { } status)
         {
-            _handed = default;
+            (_handed, _isReplaced) = (default, true);
             output.Write(Encoding.ASCII.GetBytes(
                 $"HTTP/1.1 {status}\r\nContent-Type: text/plain; charset=utf-8\r\nConnection: close\r\n\r\n{status}"));
             return;
@@ -50,14 +53,11 @@ internal sealed class RejectionWriter(PipeWriter output) : PipeWriter
     public override ValueTask CompleteAsync(Exception? exception = null) => output.CompleteAsync(exception);
 
     /// <summary>
-    /// Returns the status code and reason phrase if this is a complete, bodyless 4xx response from Kestrel; otherwise null.
+    /// Returns the status code and reason phrase if this is the start of a bodyless 4xx response from Kestrel; otherwise null.
     /// </summary>
     private static string? GetStatus(ReadOnlySpan<byte> head)
     {
-        if (!head.StartsWith("HTTP/1.1 4"u8)) return null;
-        int end = head.IndexOf("\r\n"u8);
-        ReadOnlySpan<byte> rest = head[(end + 2)..];
-        ReadOnlySpan<byte> bare = "Content-Length: 0\r\nConnection: close\r\nDate: "u8;
-        return rest.StartsWith(bare) && rest.Length == bare.Length + DateLength + 4 ? Encoding.ASCII.GetString(head[LineStart..end]) : null;
+        ReadOnlySpan<byte> bare = "\r\nContent-Length: 0\r\nConnection: close"u8;
+        return head.StartsWith("HTTP/1.1 4"u8) && head.EndsWith(bare) ? Encoding.ASCII.GetString(head[LineStart..^bare.Length]) : null;
     }
 }

@@ -52,9 +52,9 @@ internal sealed class DirectConnection(Socket socket, SocketConnectionContextFac
         Features.Set(_inner.Features.Get<IMemoryPoolFeature>());
         IDuplexPipe unread = Unread.IsEmpty ? _inner.Transport : new ResumedTransport(Unread, _inner.Transport);
         var input = new Http1Reader(unread.Input, Deadline, _inner.ConnectionClosed);
-        var transport = new FairTransport(input, unread.Output, Socket);
+        var rejections = new RejectionWriter(unread.Output);
         Features.Set(input);
-        Features.Set(transport.Rejections);
-        return transport;
+        Features.Set(rejections);
+        return new FairTransport(input, rejections, Socket);
     }
 }
