@@ -98,7 +98,8 @@ compile_release() (
         install_debian $compiler_packages && dotnet publish "${options[@]}" --use-current-runtime -o "$source/published" &&
             tar -czf "$3" -C "$source/published" consul-fast
     else
-        dotnet build "${options[@]}" -p:RollForward=Major && tar -czf "$3" -C "$source"/src/Daemon/bin/Release/net* .
+        dotnet build "${options[@]}" -p:PublishAot=false -p:RollForward=Major &&
+            tar -czf "$3" -C "$source"/src/Daemon/bin/Release/net* .
     fi
 )
 
