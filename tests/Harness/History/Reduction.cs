@@ -9,18 +9,24 @@ internal static class Reduction
     public static IReadOnlyList<Operation> Reduce(Operation[] rejected, int budget)
     {
         Operation[] small = ShortestPrefix(rejected, budget);
-        int tries = 0;
-        for (int size = Math.Max(1, small.Length / 2); ; size /= 2)
+        int tries = 0, before;
+        // Removing an operation can make others spare, so the passes repeat.
+        do
         {
-            for (int start = Math.Max(0, small.Length - size); ; start = Math.Max(0, start - size))
+            before = small.Length;
+            for (int size = Math.Max(1, small.Length / 2); size > 0; size /= 2)
             {
-                Operation[] without = Without(small, start, size);
-                if (without.Length < small.Length && IsRejected(without, budget)) small = without;
-                if (start == 0 || ++tries >= MaxTries) break;
+                for (int end = small.Length; end > 0 && tries < MaxTries; end -= size)
+                {
+                    Operation[] without = Without(small, end - size, size);
+                    if (without.Length == small.Length) continue;
+                    tries++;
+                    if (IsRejected(without, budget)) small = without;
+                }
             }
-
-            if (size == 1 || tries >= MaxTries) return small;
         }
+        while (small.Length < before);
+        return small;
     }
 
     /// <summary>
