@@ -50,7 +50,7 @@ internal sealed class MemberPackets : IDisposable
         uint seqNo = Interlocked.Increment(ref _seqNo);
         Task acknowledged = _pings.GetOrAdd(seqNo, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
         Send(agent.Addr, packet => packet.Add(new Ping(seqNo, agent.Name, default, default)));
-        await acknowledged.EndsWithinAsync(timeout);
+        await acknowledged.EndsWithinAsync(timeout, TimeProvider.System);
         _pings.TryRemove(seqNo, out _);
         return acknowledged.IsCompleted;
     }

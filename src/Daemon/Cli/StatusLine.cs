@@ -27,7 +27,7 @@ internal static class StatusLine
     {
         long start = Stopwatch.GetTimestamp();
         int width = 0;
-        while (!await work.EndsWithinAsync(s_interval))
+        while (!await work.EndsWithinAsync(s_interval, TimeProvider.System))
         {
             string line = $"{status()} ({(int)Stopwatch.GetElapsedTime(start).TotalSeconds}s)".PadRight(width);
             width = line.Length;

@@ -21,10 +21,10 @@ public static class Waits
         task.WaitAsync(limit > TimeSpan.Zero && limit < TimerResolution ? TimerResolution : limit, time, stop)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-    /// <summary>Returns whether a task ends within a real-time limit, without observing its outcome.</summary>
-    public static async Task<bool> EndsWithinAsync(this Task task, TimeSpan limit)
+    /// <summary>Returns whether a task ends within the limit, without observing its outcome.</summary>
+    public static async Task<bool> EndsWithinAsync(this Task task, TimeSpan limit, TimeProvider time)
     {
-        await task.WaitAtMostAsync(limit, TimeProvider.System, CancellationToken.None);
+        await task.WaitAtMostAsync(limit, time, CancellationToken.None);
         return task.IsCompleted;
     }
 

@@ -59,7 +59,7 @@ internal sealed class NodeFixture(ITestOutputHelper? output)
     /// <summary>Awaits a task, and fails the test if it does not complete in time.</summary>
     public static async Task<T> InTime<T>(Task<T> task, string what)
     {
-        Assert.True(await task.EndsWithinAsync(s_limit), $"no end: {what}");
+        Assert.True(await task.EndsWithinAsync(s_limit, TimeProvider.System), $"no end: {what}");
         return await task;
     }
 

@@ -166,7 +166,7 @@ internal sealed class BenchData
     private async Task SendHeartbeatsAsync()
     {
         // The next heartbeat replaces a failed one. The workload reports the cluster's errors.
-        for (long beat = 1; !await _removing.Task.EndsWithinAsync(s_heartbeat); beat++)
+        for (long beat = 1; !await _removing.Task.EndsWithinAsync(s_heartbeat, TimeProvider.System); beat++)
             await WriteMarkerAsync(beat);
     }
 

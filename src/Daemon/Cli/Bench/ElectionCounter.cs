@@ -17,7 +17,7 @@ internal sealed class ElectionCounter(BenchTarget target, Action observed)
     {
         long elections = await PollAsync();
         Task<BenchResult> running = step();
-        while (!await running.EndsWithinAsync(s_interval)) elections += await PollAsync();
+        while (!await running.EndsWithinAsync(s_interval, TimeProvider.System)) elections += await PollAsync();
         BenchResult result = await running;
         // A workload that reads the Raft term also sees a leader that was reelected between two polls.
         return result with { Elections = Math.Max(elections + await PollAsync(), result.Elections ?? 0) };

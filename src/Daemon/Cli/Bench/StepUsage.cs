@@ -31,7 +31,7 @@ internal sealed record StepUsage(TimeSpan Elapsed, TimeSpan OwnCpu, TimeSpan Own
         while (!running.IsCompleted)
         {
             long probe = Stopwatch.GetTimestamp();
-            await running.EndsWithinAsync(s_probeInterval);
+            await running.EndsWithinAsync(s_probeInterval, TimeProvider.System);
             TimeSpan late = Stopwatch.GetElapsedTime(probe) - s_probeInterval;
             if (late > s_probeTolerance) delay += late;
         }

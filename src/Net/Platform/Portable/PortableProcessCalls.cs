@@ -63,7 +63,7 @@ internal sealed class PortableProcessCalls : IProcessCalls
             if (await Task.WhenAny(group.Exited, signal).ConfigureAwait(false) == signal)
             {
                 if (await signal.ConfigureAwait(false) == PosixSignal.SIGINT)
-                    await group.Exited.EndsWithinAsync(s_interruptGrace).ConfigureAwait(false);
+                    await group.Exited.EndsWithinAsync(s_interruptGrace, TimeProvider.System).ConfigureAwait(false);
                 group.Kill();
             }
 
