@@ -156,8 +156,8 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
 
     private async Task<bool> TrySaveAsync(BackupFiles files, SnapshotScheduleConfig config, CancellationToken stop)
     {
-        // Wait for a leader, in case the server has just started or an election is in progress.
-        for (int i = 0; _server.Consensus.Status.LeaderAddress.Length == 0 && i < 30; i++)
+        // Wait for a leader and its first write, in case the server has just started or an election is in progress.
+        for (int i = 0; (_server.Consensus.Status.LeaderAddress.Length == 0 || _server.Store.Current.LastIndex == 0) && i < 30; i++)
             await Task.Delay(TimeSpan.FromSeconds(1), _server.Time, stop);
         long start = Stopwatch.GetTimestamp();
         string? error = await SaveAsync(files, stop);
