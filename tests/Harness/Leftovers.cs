@@ -1,7 +1,16 @@
 using System.Diagnostics;
 using System.Globalization;
+using Consul.Fast.Tests.Harness;
+
+[assembly: AssemblyFixture(typeof(EndOfRun))]
 
 namespace Consul.Fast.Tests.Harness;
+
+/// <summary>Removes the run's directory after its last test. That can take longer than xunit allows a process to exit.</summary>
+public sealed class EndOfRun : IDisposable
+{
+    public void Dispose() => Leftovers.SweepOwn();
+}
 
 /// <summary>
 /// Manages this test run's temporary directory, and cleans up after killed runs: their directories and their processes, which are
@@ -25,6 +34,11 @@ internal static class Leftovers
     public static void NoteProcess(string folder, int processId) =>
         File.WriteAllText(Path.Combine(folder, ProcessFile), processId.ToString(CultureInfo.InvariantCulture));
 
+    public static void SweepOwn()
+    {
+        if (s_root.IsValueCreated) Sweep(s_root.Value);
+    }
+
     private static string Create()
     {
         foreach (string old in Directory.GetDirectories(Path.GetTempPath(), Prefix + "*"))
@@ -35,7 +49,6 @@ internal static class Leftovers
 
         string root = Path.Combine(Path.GetTempPath(), Prefix + Environment.ProcessId.ToString(CultureInfo.InvariantCulture));
         Directory.CreateDirectory(root);
-        AppDomain.CurrentDomain.ProcessExit += (_, _) => Sweep(root);
         return root;
     }
 

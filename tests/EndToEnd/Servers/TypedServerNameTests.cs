@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Consul.Fast.Net.Tests.Tls;
@@ -92,7 +93,7 @@ public sealed class TypedServerNameTests : IDisposable
                 while (await reader.ReadLineAsync() is { Length: > 0 }) continue;
                 await stream.WriteAsync(Encoding.ASCII.GetBytes("HTTP/1.1 200 OK\r\nContent-Length: 7\r\nConnection: close\r\n\r\n[\"dc1\"]"));
             }
-            catch (IOException)
+            catch (Exception ex) when (ex is IOException or AuthenticationException)
             {
                 // The command does not trust this server.
             }
