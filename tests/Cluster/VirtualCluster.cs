@@ -69,7 +69,10 @@ internal sealed class VirtualCluster
 
     public Task Delay(TimeSpan time, CancellationToken cancellation = default) => Task.Delay(time, _clock, cancellation);
 
-    /// <summary>Polls a condition until it holds.</summary>
+    /// <summary>
+    /// Polls a condition until it holds, and lets the agents finish the work of that instant. A test's next step, such as a kill, would
+    /// otherwise race with their threads.
+    /// </summary>
     /// <param name="deadline">In virtual time; null for two minutes.</param>
     public async Task UntilAsync(Func<Task<bool>> condition, string what, TimeSpan? deadline = null)
     {
@@ -79,6 +82,10 @@ internal sealed class VirtualCluster
             if (Elapsed >= end) throw new TimeoutException($"timed out after {deadline ?? DefaultDeadline} waiting for {what}");
             await Delay(PollInterval);
         }
+
+        var idle = new TaskCompletionSource();
+        using ITimer timer = _clock.CreateTimer(_ => idle.SetResult(), null, TimeSpan.Zero, Timeout.InfiniteTimeSpan);
+        await idle.Task;
     }
 
     private async Task RunThenStopAsync(Func<VirtualCluster, Task> test)

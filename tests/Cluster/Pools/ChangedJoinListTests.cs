@@ -51,8 +51,6 @@ public sealed class ChangedJoinListTests
         // The list stays unconfirmed across a planned restart and a crash.
         await RestartAsync(client, join);
         await cluster.UntilAsync(async () => (await File.ReadAllTextAsync(GetRecord(client))).Contains("unconfirmed", StringComparison.Ordinal), "the record");
-        // A simulated kill lasts until the agent's writes in flight have timed out, which would end its session.
-        await cluster.Delay(TimeSpan.FromMilliseconds(1));
         await client.KillAsync();
         await client.StartAsync();
         await green.StartAsync();
