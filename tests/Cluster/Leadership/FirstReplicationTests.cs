@@ -92,6 +92,9 @@ public sealed class FirstReplicationTests
         {
             await RestartAsync(cluster, second, primary: "dc1");
             await cluster.UntilAsync(() => Task.FromResult(!HasToken(second) && !HasIntentions(second)), "the deletions");
+            await cluster.UntilAsync(
+                () => Task.FromResult(second.Server.Store.Current.AclTokenBySecret(Management, null).Value is not null),
+                "the primary's management token");
             saved.Add(Assert.Single(Directory.GetFiles(GetBackupDirectory(second)).Except(saved)));
             await RestartAsync(cluster, second, primary: "dc2");
             await CreateObjectsAsync(second);

@@ -208,11 +208,13 @@ public sealed class PeeringManagementTests
     public Task Dialer_retries_after_waiting_for_the_first_certificate_of_a_slow_acceptor() => VirtualCluster.RunAsync(1, async cluster =>
     {
         PeeredServer east = await PeeredServer.StartAsync(cluster, "east"), west = await PeeredServer.StartAsync(cluster, "west");
-        east.Agent.DiskDelay = TimeSpan.FromSeconds(1.2);
+        east.Agent.DiskDelay = TimeSpan.FromSeconds(3.5);
 
-        (await west.EstablishAsync(await east.GenerateTokenAsync())).Expect(200);
+        Task<AgentResponse> establishing = west.EstablishAsync(await east.GenerateTokenAsync());
+        await cluster.UntilLoggedAsync(east.Agent, "no peering certificate: the CA has not signed it yet");
+        east.Agent.DiskDelay = TimeSpan.Zero;
 
-        Assert.Contains("no peering certificate: the CA has not signed it yet", $"{east.Agent.Log}", StringComparison.Ordinal);
+        (await establishing).Expect(200);
         await cluster.UntilAsync(async () => await west.ReadStateAsync() == "ACTIVE", "the stream");
     });
 
