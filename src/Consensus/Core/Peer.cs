@@ -126,7 +126,7 @@ internal sealed class Peer(RaftServer server, ulong nextIndex, TimeSpan now)
     public void Fail(TimeSpan now, TimeSpan sentAt)
     {
         Pipelining = false;
-        // A request from the same clock tick is a retry if the pause has been cleared. Without a new one, it would repeat at once.
+        // If the backoff was cleared within the same clock tick, this is a failed retry. It needs a new backoff to avoid a busy loop.
         if (sentAt < _failedAt || (sentAt == _failedAt && now < PausedUntil)) return;
         _failedAt = now;
         Failures++;

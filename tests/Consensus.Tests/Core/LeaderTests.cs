@@ -80,7 +80,7 @@ public class LeaderTests
     }
 
     [Fact]
-    public void Retry_that_fails_within_the_same_clock_tick_is_followed_by_a_pause()
+    public void Retry_that_fails_within_the_same_clock_tick_gets_a_new_backoff()
     {
         TimeSpan now = TimeSpan.FromSeconds(1);
         var peer = new Peer(new RaftServer(Suffrage.Voter, "b", "b"), nextIndex: 1, now);
