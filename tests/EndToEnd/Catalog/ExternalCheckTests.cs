@@ -81,6 +81,23 @@ public sealed class ExternalCheckTests : IDisposable
         Assert.Contains("no agent runs the check \"service:postgres\" on db", (await agent.Run("doctor", "-only=services")).Out);
     }
 
+    [Fact]
+    public async Task Node_name_does_not_select_the_node_whose_ID_starts_with_it()
+    {
+        using Agent agent = await Agent.StartRegisteredAsync();
+        (await agent.Api.Put("/v1/catalog/register", """
+            {"ID":"db1f0000-0000-4000-8000-000000000000","Node":"other","Address":"192.0.2.1","Service":{"Service":"postgres","Port":5432}}
+            """)).Expect(200);
+
+        Assert.Contains("has no service with the ID", (await agent.Run("services", "deregister", "-node=db", "-id=postgres")).Error);
+        Assert.Equal(0, (await agent.Run("services", "register", "-node=db", "-name=postgres", "-address=192.0.2.2", "-port=6000")).Exit);
+
+        Assert.Equal(
+            ["db:6000", "other:5432"],
+            (await agent.Api.Get("/v1/catalog/service/postgres")).Json.EnumerateArray()
+                .Select(static instance => $"{instance.GetProperty("Node")}:{instance.GetProperty("ServicePort")}"));
+    }
+
     private static async Task<string> WriteServiceAsync(Agent agent, string check)
     {
         string file = Path.Combine(agent.Folder, "postgres.hcl");

@@ -193,6 +193,8 @@ public sealed class DatacenterTests : IDisposable
              "wan_ipv4":{"Address":"9.9.9.9","Port":8080}}}}
             """;
         (await second.Api.Put("/v1/catalog/register", External)).Expect(200);
+        // This command writes the node back, which must not store its translated address.
+        Assert.Equal(0, (await first.Run("services", "register", "-datacenter=dc2", "-node=ext", "-node-meta=zone=a", "-name=more")).Exit);
         JsonElement there = (await second.Api.Get("/v1/catalog/service/out")).Expect(200).Json[0];
         JsonElement here = (await first.Api.Get("/v1/catalog/service/out?dc=dc2")).Expect(200).Json[0];
         Assert.Equal(("10.0.0.1", "10.0.0.2", 80), GetAddresses(there));

@@ -14,23 +14,23 @@ namespace Consul.Fast.Daemon.Cli.Services;
 /// <summary>
 /// A node without an agent, whose services are registered directly in the catalog. Errors throw <see cref="CommandException"/>.
 /// </summary>
-/// <param name="entry">The response of <c>/v1/catalog/node</c>.</param>
-internal sealed class ExternalNode(ConsulClient client, string name, JsonElement entry, HealthCheck[] checks)
+/// <param name="entry">The response of <c>/v1/internal/ui/node</c>; undefined if the node does not exist.</param>
+internal sealed class ExternalNode(ConsulClient client, string name, JsonElement entry)
 {
     /// <summary>Null if the node does not exist.</summary>
-    private readonly Node? _stored =
-        entry.Field("Node") is { ValueKind: JsonValueKind.Object } item ? RecordInput.Node(new JsonFields(item, "Node")) : null;
+    private readonly Node? _stored = entry.ValueKind == JsonValueKind.Object ? RecordInput.Node(new JsonFields(entry, "Node")) : null;
 
-    private readonly string[] _serviceIds = [.. entry.Members("Services").Select(static service => service.Name)];
+    private readonly string[] _serviceIds = [.. entry.Items("Services").Select(static service => service.Text("ID"))];
+    private readonly HealthCheck[] _checks = [.. entry.Items("Checks").Select(ReadCheck)];
 
     public static async Task<ExternalNode> ReadAsync(ConsulClient client, string name)
     {
-        Reply catalog = await client.GetAsync("/v1/catalog/node/" + QueryText.EscapePath(name));
-        Reply health = await client.GetAsync("/v1/health/node/" + QueryText.EscapePath(name));
-        if (!health.TryRead(static root => root.Items().Select(ReadCheck).ToArray(), out HealthCheck[]? checks, out string error)
-            || !catalog.TryRead(root => new ExternalNode(client, name, root, checks), out ExternalNode? node, out error))
+        // What is read is written back. /v1/catalog/node would also find a node by a prefix of its ID, and translate its address.
+        Reply reply = await client.GetAsync("/v1/internal/ui/node/" + QueryText.EscapePath(name));
+        if (reply.Status == 404) return new ExternalNode(client, name, entry: default);
+        if (!reply.TryRead(root => new ExternalNode(client, name, root), out ExternalNode? node, out string error))
             throw new CommandException($"cannot read node {GoText.Quote(name)}: {error}");
-        if (Array.Exists(checks, static check => check.CheckId == ExternalDefinition.AgentCheckId))
+        if (Array.Exists(node._checks, static check => check.CheckId == ExternalDefinition.AgentCheckId))
             throw new CommandException($"node {GoText.Quote(name)} has an agent; run the command against that agent, without -node");
         return node;
     }
@@ -90,7 +90,7 @@ internal sealed class ExternalNode(ConsulClient client, string name, JsonElement
     private HealthCheck ConvertCheck(ServiceDefinition service, CheckType check, Node node)
     {
         HealthCheckDefinition definition = ExternalDefinition.FromCheckType(check);
-        HealthCheck? previous = Array.Find(checks, each => each.CheckId.Equals(check.CheckId, StringComparison.OrdinalIgnoreCase));
+        HealthCheck? previous = Array.Find(_checks, each => each.CheckId.Equals(check.CheckId, StringComparison.OrdinalIgnoreCase));
         string? error = previous is not null && !previous.ServiceId.Equals(check.ServiceId, StringComparison.OrdinalIgnoreCase)
             ? ServiceRegistration.FindSharedIdError(check.CheckId, check.ServiceId, previous.ServiceId)
             : ExternalDefinition.FindRejection(definition) ?? check.Validate() ?? FindUnsupportedField(check);
