@@ -148,6 +148,7 @@ public sealed class HttpServerTests
     [Theory]
     [InlineData("\u0016\u0003\u0001\u0001\u003d\u0001\0\u0001\u0039\u0003\u0003 the hello of a TLS client\n")]
     [InlineData("no request\r\n\r\n")]
+    [InlineData("GET /without-a-host HTTP/1.1\r\n\r\n")]
     public async Task Non_http_input_gets_400(string sent)
     {
         await using HttpTestServer server = await HttpTestServer.StartAsync(static _ => { });

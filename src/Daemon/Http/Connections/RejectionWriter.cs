@@ -57,7 +57,8 @@ internal sealed class RejectionWriter(PipeWriter output) : PipeWriter
     /// </summary>
     private static string? GetStatus(ReadOnlySpan<byte> head)
     {
-        ReadOnlySpan<byte> bare = "\r\nContent-Length: 0\r\nConnection: close"u8;
-        return head.StartsWith("HTTP/1.1 4"u8) && head.EndsWith(bare) ? Encoding.ASCII.GetString(head[LineStart..^bare.Length]) : null;
+        if (!head.StartsWith("HTTP/1.1 4"u8)) return null;
+        int lineEnd = head.IndexOf("\r\nContent-Length: 0\r\nConnection: close"u8);
+        return lineEnd > 0 && lineEnd == head.IndexOf("\r\n"u8) ? Encoding.ASCII.GetString(head[LineStart..lineEnd]) : null;
     }
 }
