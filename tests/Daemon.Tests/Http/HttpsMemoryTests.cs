@@ -18,13 +18,13 @@ public sealed class HttpsMemoryTests : IDisposable
     private const string Watch = "/v1/body?index=1";
     private const int Large = 300_000;
 
-    /// <summary>OpenSSL's share of a 2 MiB server has space for this many connections.</summary>
+    /// <summary>OpenSSL's share of the small server has space for this many connections.</summary>
     private const int Fitting = 12;
 
     private static readonly string s_largeText = string.Join(',', Enumerable.Range(0, 20_000));
 
     /// <summary>Has two slots, space for two waiting HTTP/2 bodies, and lets one connection send large records.</summary>
-    private readonly HttpOptions _small = new() { LimitsTlsConnections = true, Memory = new(new MemoryBudget(2 << 20), static () => 0) };
+    private readonly HttpOptions _small = new() { LimitsTlsConnections = true, Memory = new(new MemoryBudget(2170 << 10), static () => 0) };
 
     private readonly TestCa _ca = new();
     private readonly X509Certificate2 _certificate;
@@ -172,7 +172,7 @@ public sealed class HttpsMemoryTests : IDisposable
     [Fact]
     public async Task Growing_kv_store_takes_the_memory_of_connections()
     {
-        // The connections and watches take 12.5 of 14 MiB, which the store reduces to 10.
+        // The connections and watches take 13 of 14 MiB, which the store reduces to 10.
         long storeBytes = 0;
         var memory = new RequestMemory(new MemoryBudget(40 << 20), () => Volatile.Read(ref storeBytes));
         await using HttpTestServer server = await StartAsync(_small with { Memory = memory });

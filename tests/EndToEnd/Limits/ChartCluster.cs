@@ -50,10 +50,10 @@ internal sealed class ChartCluster : IDisposable
         Client = await AddClientAsync("c1", ClientHeapMiB);
     }
 
-    public async Task<Agent> AddClientAsync(string node, int heapMiB)
+    public async Task<Agent> AddClientAsync(string node, int heapMiB, params string[] flags)
     {
         await File.WriteAllTextAsync(_files.IntroFile(node), _files.Issuer.GetToken(node));
-        Agent client = Launch(node, heapMiB, _files.ClientFlags(node, Servers[0].ServerPort));
+        Agent client = Launch(node, heapMiB, [.. _files.ClientFlags(node, Servers[0].ServerPort), .. flags]);
         await ClosedCluster.WritesAsync(client.Api, client.Output);
         return client;
     }

@@ -24,6 +24,9 @@ internal sealed record MemoryBudget(long LimitBytes)
     /// <summary>The same on a client agent, which also has an upstream query.</summary>
     private const int ClientWatchBytes = 20 << 10;
 
+    /// <summary>An HTTPS connection's heap, in addition to one watch. <c>ConnectionFootprintTests</c> measures the sum.</summary>
+    private const int Http1ConnectionBytes = 9 << 10, ServerHttp2ConnectionBytes = 35 << 10, ClientHttp2ConnectionBytes = 29 << 10;
+
     /// <summary>The memory of an HTTP connection between two requests.</summary>
     private const int IdleConnectionBytes = 4 << 10;
 
@@ -137,6 +140,9 @@ internal sealed record MemoryBudget(long LimitBytes)
     public long GetWatches(bool isServer) => WatchesBytes / GetWatchBytes(isServer);
 
     public static int GetWatchBytes(bool isServer) => isServer ? ServerWatchBytes : ClientWatchBytes;
+
+    public static int GetHttpsConnectionBytes(bool isServer, bool isHttp2) =>
+        !isHttp2 ? Http1ConnectionBytes : isServer ? ServerHttp2ConnectionBytes : ClientHttp2ConnectionBytes;
 
     /// <summary>Exceeds <see cref="GetWatches"/>, so that a program that leaks them leaves connections for other requests.</summary>
     public long GetLoopbackConnections(bool isServer) => Math.Min(GetWatches(isServer) + (Share(64) / IdleConnectionBytes), 10_000);

@@ -23,11 +23,13 @@ internal sealed class RequestMemory
     {
         Budget = budget;
         _getKvStoreBytes = getKvStoreBytes;
-        _watchBytes = MemoryBudget.GetWatchBytes(isServer: getKvStoreBytes is not null);
+        _watchBytes = MemoryBudget.GetWatchBytes(IsServer);
         Replies = new ReplyBudget(budget.ReplyBytes, () => TransferBytes);
     }
 
     public MemoryBudget Budget { get; }
+
+    public bool IsServer => _getKvStoreBytes is not null;
 
     /// <summary>Counts the large replies and responses.</summary>
     public ReplyBudget Replies { get; }
@@ -35,12 +37,15 @@ internal sealed class RequestMemory
     /// <summary>The most that replies, or request bodies that wait, may hold now.</summary>
     public long TransferBytes => Budget.GetTransferBytes(KvStoreBytes + UsedBytes);
 
-    /// <summary>A watch's part of <see cref="TransferBytes"/>, in whole blocks, because a partly filled one needs as much memory.</summary>
+    /// <summary>
+    /// A watch's part of <see cref="TransferBytes"/>, in whole blocks, because a partly filled one needs as much memory. The watches share
+    /// only half, because the blocks are pinned, and so cannot reuse the memory of the replies or of closed connections.
+    /// </summary>
     public long TransferBytesPerWatch =>
-        Math.Max(TransferBytes / Math.Max(Volatile.Read(ref _watches), 1) / PinnedBlockPool.SmallBlock, 1) * PinnedBlockPool.SmallBlock;
+        Math.Max(TransferBytes / 2 / Math.Max(Volatile.Read(ref _watches), 1) / PinnedBlockPool.SmallBlock, 1) * PinnedBlockPool.SmallBlock;
 
     /// <summary>Whether there are enough connections for a growing KV store to need their memory.</summary>
-    public bool MayBecomeOverdrawn => _getKvStoreBytes is not null && Volatile.Read(ref _connectionBytes) > Budget.ConnectionOverdraftBytes;
+    public bool MayBecomeOverdrawn => IsServer && Volatile.Read(ref _connectionBytes) > Budget.ConnectionOverdraftBytes;
 
     /// <summary>Whether the KV store has grown so much that connections must be closed.</summary>
     public bool IsOverdrawn => MayBecomeOverdrawn && UsedBytes > LimitBytes + Budget.ConnectionOverdraftBytes;

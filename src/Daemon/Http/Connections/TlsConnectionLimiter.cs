@@ -20,9 +20,6 @@ internal sealed class TlsConnectionLimiter(HttpApplication application, ILogger 
     public const string Rejection = "too many HTTPS connections for this agent's memory; close those that are unused, send several "
         + "blocking queries over one HTTP/2 connection, or give the agent more memory";
 
-    /// <summary>A connection's part of the heap, without a request.</summary>
-    private const int Http1HeapBytes = 9 << 10, Http2HeapBytes = 28 << 10;
-
     /// <summary>OpenSSL's memory for a connection, and for a client certificate.</summary>
     private const int TlsBytes = 21 << 10, CertificateBytes = 24 << 10;
 
@@ -108,8 +105,8 @@ internal sealed class TlsConnectionLimiter(HttpApplication application, ILogger 
         /// <summary>Lets the connection stay open, if there is memory for it.</summary>
         public void NoteHandshake(bool isHttp2, bool hasCertificate)
         {
-            if (TryCount(isHttp2 ? Http2HeapBytes : Http1HeapBytes, TlsBytes + (hasCertificate ? CertificateBytes : 0)))
-                limiter._slots.Release();
+            int heapBytes = MemoryBudget.GetHttpsConnectionBytes(limiter._memory.IsServer, isHttp2);
+            if (TryCount(heapBytes, TlsBytes + (hasCertificate ? CertificateBytes : 0))) limiter._slots.Release();
             else if (limiter._shortageLog.ShouldLog()) HttpLog.TooManyTlsConnections(limiter._logger, limiter._lasting.Count);
         }
 

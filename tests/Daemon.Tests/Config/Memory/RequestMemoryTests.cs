@@ -33,7 +33,7 @@ public sealed class RequestMemoryTests
     }
 
     [Theory]
-    [InlineData(1000, 32 << 10)]
+    [InlineData(1000, 16 << 10)]
     [InlineData(3600, 4 << 10)]
     [InlineData(5120, 4 << 10)]
     public void Watches_buffer_whole_blocks(int watches, int expectedBytes)
