@@ -32,7 +32,7 @@ internal static class CertificateCost
         void Sign(int count)
         {
             for (int i = 0; i < count; i++)
-                ca.SignLeaf(SigningRequest.Read(request), id, (ulong)i + 2, TimeSpan.FromHours(72), now).Dispose();
+                ca.SignLeaf(SigningRequest.Read(request), id, (ulong)i + 2, TimeSpan.FromHours(72), now);
         }
     }
 }

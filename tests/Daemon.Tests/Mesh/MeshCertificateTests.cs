@@ -22,7 +22,7 @@ public sealed class MeshCertificateTests
     {
         (string root, MeshCa ca, _) = NewRoot(serial: 7);
         AssertAlike("root of a primary, provider consul", root);
-        string leaf = ca.SignLeaf(CreateRequest(new SpiffeService("unknown.consul", "dc1", "web")), new SpiffeService(Signing.Host, "dc1", "web"), 8, TimeSpan.FromHours(72), Now).ExportCertificatePem();
+        string leaf = ca.SignLeaf(CreateRequest(new SpiffeService("unknown.consul", "dc1", "web")), new SpiffeService(Signing.Host, "dc1", "web"), 8, TimeSpan.FromHours(72), Now);
         AssertAlike("leaf of service web", leaf);
         using X509Certificate2 certificate = CertificateText.Read(leaf);
         Assert.Equal(("CN=web.svc.default.fddcc9fa.consul", "08"), (certificate.Subject, CertificateText.SerialNumber(certificate)));
@@ -44,7 +44,7 @@ public sealed class MeshCertificateTests
     public void Authority_key_id_of_a_recorded_leaf_names_its_root()
     {
         string root = Recorded["root of a primary, provider consul"];
-        Assert.Equal(RootRecord.SigningKeyId(root), CertificateText.ReadAuthorityKeyId(Recorded["leaf of service web"] + root));
+        Assert.Equal(RootRecord.SigningKeyId(root), CertificateDer.Read(Recorded["leaf of service web"] + root).AuthorityKeyId);
     }
 
     [Fact]
@@ -53,11 +53,11 @@ public sealed class MeshCertificateTests
         using SigningKey key = SigningKey.Create();
         var request = new CertificateRequest(MeshCa.GetName("a"), key.PublicKey, HashAlgorithmName.SHA256);
         using X509Certificate2 plain = request.Create(request.SubjectName, key.Generator, Now, Now.AddDays(1), [1]);
-        Assert.Equal("", CertificateText.ReadAuthorityKeyId(plain.ExportCertificatePem()));
+        Assert.Equal("", CertificateDer.Read(plain.ExportCertificatePem()).AuthorityKeyId);
         for (int length = 0; length < plain.RawData.Length; length++)
         {
             string cut = PemEncoding.WriteString("CERTIFICATE", plain.RawData.AsSpan(0, length));
-            Assert.Throws<CertificateException>(() => CertificateText.ReadAuthorityKeyId(cut));
+            Assert.Throws<CertificateException>(() => CertificateDer.Read(cut));
         }
     }
 
@@ -75,7 +75,7 @@ public sealed class MeshCertificateTests
             "intermediate is not a CA certificate", IntermediateCheck.Validate(Recorded["leaf of service web"], root, Signing, Now));
         Assert.StartsWith("incoming cert URI ", IntermediateCheck.Validate(intermediate, root, new SpiffeSigning("x"), Now), StringComparison.Ordinal);
         var id = new SpiffeService(Signing.Host, "dc2", "web");
-        string leaf = MeshCa.Read(intermediate, key.Export()).SignLeaf(CreateRequest(id), id, 3, TimeSpan.FromHours(1), Now).ExportCertificatePem();
+        string leaf = MeshCa.Read(intermediate, key.Export()).SignLeaf(CreateRequest(id), id, 3, TimeSpan.FromHours(1), Now);
         Assert.True(Holds(leaf, [root], [intermediate]));
         Assert.False(Holds(leaf, [root], []));
     }
@@ -89,7 +89,7 @@ public sealed class MeshCertificateTests
         string crossed = old.CrossSign(certificate, 19, Now);
         AssertAlike("the same root, cross-signed by the one before (IntermediateCerts)", crossed);
         var id = new SpiffeService(Signing.Host, "dc1", "web");
-        string leaf = next.SignLeaf(CreateRequest(id), id, 20, TimeSpan.FromHours(1), Now).ExportCertificatePem();
+        string leaf = next.SignLeaf(CreateRequest(id), id, 20, TimeSpan.FromHours(1), Now);
         Assert.True(Holds(leaf, [newRoot], [crossed]));
         Assert.True(Holds(leaf, [oldRoot], [crossed]));
         Assert.False(Holds(leaf, [oldRoot], []));
@@ -106,7 +106,7 @@ public sealed class MeshCertificateTests
         var record = RootRecord.Create(root, "consul", Cluster);
         Assert.Equal((type, bits), (record.PrivateKeyType, record.PrivateKeyBits));
         var id = new SpiffeAgent(Signing.Host, "dc1", "n1");
-        Assert.True(Holds(ca.SignLeaf(CreateRequest(id), id, 2, TimeSpan.FromHours(1), Now).ExportCertificatePem(), [root], []));
+        Assert.True(Holds(ca.SignLeaf(CreateRequest(id), id, 2, TimeSpan.FromHours(1), Now), [root], []));
     }
 
     [Fact]
@@ -116,7 +116,7 @@ public sealed class MeshCertificateTests
         using SigningKey key = SigningKey.Create();
         var id = new SpiffeAgent(Signing.Host, "dc1", "n1");
         SigningRequest request = SigningRequest.Read(SigningRequest.Create(id, key, ["localhost"], [IPAddress.Loopback, IPAddress.IPv6Loopback]));
-        using X509Certificate2 certificate = ca.SignLeaf(request, id, 2, TimeSpan.FromHours(1), Now);
+        using X509Certificate2 certificate = CertificateText.Read(ca.SignLeaf(request, id, 2, TimeSpan.FromHours(1), Now));
         SubjectNames names = SubjectNames.From(certificate.Extensions);
         Assert.Equal(["localhost"], names.DnsNames);
         Assert.Equal([IPAddress.Loopback, IPAddress.IPv6Loopback], names.Addresses);

@@ -208,7 +208,7 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
         return RpcResult<IssuedCert>.Fail("the new certificate is not valid yet");
     }
 
-    private static string GetCaId(IssuedCert issued) => CertificateText.ReadAuthorityKeyId(issued.CertPem);
+    private static string GetCaId(IssuedCert issued) => CertificateDer.Read(issued.CertPem).AuthorityKeyId;
 
     /// <param name="initial">The certificate of a new entry; null for none.</param>
     private Entry Open(string key, CachedLeaf? initial = null)

@@ -8,7 +8,7 @@ namespace Consul.Fast.Daemon.Pki.Agents;
 /// </summary>
 internal static class NameConstraints
 {
-    private const string Id = "2.5.29.30";
+    public const string Id = "2.5.29.30";
 
     private static readonly Asn1Tag s_permitted = new(TagClass.ContextSpecific, 0, isConstructed: true);
     private static readonly Asn1Tag s_dnsName = new(TagClass.ContextSpecific, 2);

@@ -1,4 +1,3 @@
-using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
@@ -8,9 +7,6 @@ namespace Consul.Fast.Daemon.Pki.Mesh;
 internal static class CertificateText
 {
     public const string NoPem = "no PEM-encoded data found";
-    public const string AuthorityKeyIdOid = "2.5.29.35";
-
-    private static readonly Asn1Tag s_extensionsTag = new(TagClass.ContextSpecific, 3, isConstructed: true);
 
     /// <summary>Parses the first certificate in a PEM string.</summary>
     /// <exception cref="CertificateException">The string does not start with a valid certificate.</exception>
@@ -74,35 +70,6 @@ internal static class CertificateText
     /// <summary>Returns the certificate's subject key identifier.</summary>
     public static ReadOnlyMemory<byte> KeyId(X509Certificate2 certificate) =>
         certificate.Extensions.OfType<X509SubjectKeyIdentifierExtension>().FirstOrDefault()?.SubjectKeyIdentifierBytes ?? default;
-
-    /// <summary>
-    /// Returns the authority key identifier of the first certificate in hex; empty if it has none. Loading the certificate would also
-    /// decode its key, which is slow in OpenSSL 3.
-    /// </summary>
-    /// <inheritdoc cref="Read" path="/exception"/>
-    public static string ReadAuthorityKeyId(string pem)
-    {
-        Expect(pem, "CERTIFICATE");
-        try
-        {
-            byte[] certificate = Convert.FromBase64String(pem[PemEncoding.Find(pem).Base64Data]);
-            AsnReader fields = new AsnReader(certificate, AsnEncodingRules.BER).ReadSequence().ReadSequence();
-            while (fields.HasData && fields.PeekTag() != s_extensionsTag) fields.ReadEncodedValue();
-            for (AsnReader? all = fields.HasData ? fields.ReadSequence(s_extensionsTag).ReadSequence() : null; all is { HasData: true };)
-            {
-                AsnReader extension = all.ReadSequence();
-                if (extension.ReadObjectIdentifier() != AuthorityKeyIdOid) continue;
-                if (extension.PeekTag() == Asn1Tag.Boolean) extension.ReadBoolean();
-                return Hex(new X509AuthorityKeyIdentifierExtension(extension.ReadOctetString()).KeyIdentifier.GetValueOrDefault().Span);
-            }
-
-            return "";
-        }
-        catch (Exception ex) when (ex is AsnContentException or CryptographicException)
-        {
-            throw new CertificateException("x509: malformed certificate: " + ex.Message);
-        }
-    }
 
     /// <summary>Computes a key ID the way Consul does.</summary>
     public static byte[] KeyId(PublicKey key) => SHA256.HashData(key.ExportSubjectPublicKeyInfo());

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
@@ -74,13 +73,12 @@ internal sealed class MeshCa
             new SubjectNames([], [], [id.ToString()]).ToExtension(),
         ];
         DateTimeOffset end = lifetime > TimeSpan.Zero ? now + lifetime : now.AddYears(RootYears);
-        using X509Certificate2 root = Sign(name, key.PublicKey, extensions, name, key.Generator, now, end, serial);
-        return CertificateText.Write(root);
+        return Sign(name, key.PublicKey, extensions, name, key.Generator, now, end, serial);
     }
 
-    /// <summary>Signs a leaf certificate for a service or an agent. It is not encoded, because parsing costs more than signing.</summary>
+    /// <summary>Signs a leaf certificate for a service or an agent.</summary>
     /// <param name="id">The identity to certify. The URIs in the CSR are ignored.</param>
-    public X509Certificate2 SignLeaf(SigningRequest request, SpiffeId id, ulong serial, TimeSpan lifetime, DateTimeOffset now) => Sign(
+    public string SignLeaf(SigningRequest request, SpiffeId id, ulong serial, TimeSpan lifetime, DateTimeOffset now) => Sign(
         GetName(CommonNames.Read(id)!),
         request.Key,
         [
@@ -96,8 +94,7 @@ internal sealed class MeshCa
     {
         List<X509Extension> extensions = [s_caUsage, s_intermediateConstraints, SubjectKeyId(request.Key), _keyId];
         if (request.Names.Uris.Count > 0) extensions.Add(request.Names.ToExtension());
-        using X509Certificate2 intermediate = Sign(request.Subject, request.Key, extensions, now - Drift, lifetime, serial);
-        return CertificateText.Write(intermediate);
+        return Sign(request.Subject, request.Key, extensions, now - Drift, lifetime, serial);
     }
 
     /// <summary>Cross-signs another root, so that peers that trust only this root accept certificates issued by the other.</summary>
@@ -106,13 +103,12 @@ internal sealed class MeshCa
         var extensions = new List<X509Extension>();
         foreach (X509Extension extension in root.Extensions)
         {
-            if (extension.Oid?.Value == CertificateText.AuthorityKeyIdOid) continue;
+            if (extension.Oid?.Value == CertificateDer.AuthorityKeyIdOid) continue;
             extensions.Add(extension);
             if (extension is X509SubjectKeyIdentifierExtension) extensions.Add(_keyId);
         }
 
-        using X509Certificate2 crossSigned = Sign(root.SubjectName, root.PublicKey, extensions, now - Drift, CrossSignedLifetime, serial);
-        return CertificateText.Write(crossSigned);
+        return Sign(root.SubjectName, root.PublicKey, extensions, now - Drift, CrossSignedLifetime, serial);
     }
 
     /// <summary>Builds a subject that consists only of a common name, encoded as Consul encodes it.</summary>
@@ -155,21 +151,19 @@ internal sealed class MeshCa
     private static X509AuthorityKeyIdentifierExtension GetKeyId(ReadOnlySpan<byte> id) =>
         X509AuthorityKeyIdentifierExtension.CreateFromSubjectKeyIdentifier(id);
 
-    private X509Certificate2 Sign(
+    private string Sign(
         X500DistinguishedName subject, PublicKey key, IEnumerable<X509Extension> extensions, DateTimeOffset from, TimeSpan lifetime,
         ulong serial)
     {
         lock (_gate) return Sign(subject, key, extensions, _name, _generator, from, from + lifetime, serial);
     }
 
-    private static X509Certificate2 Sign(
+    private static string Sign(
         X500DistinguishedName subject, PublicKey key, IEnumerable<X509Extension> extensions, X500DistinguishedName issuer,
         X509SignatureGenerator generator, DateTimeOffset from, DateTimeOffset to, ulong serial)
     {
         var request = new CertificateRequest(subject, key, HashAlgorithmName.SHA256);
         foreach (X509Extension extension in extensions) request.CertificateExtensions.Add(extension);
-        Span<byte> number = stackalloc byte[sizeof(ulong)];
-        BinaryPrimitives.WriteUInt64BigEndian(number, serial);
-        return request.Create(issuer, generator, from, to, number);
+        return CertificateDer.Sign(request, issuer, generator, from, to, serial);
     }
 }

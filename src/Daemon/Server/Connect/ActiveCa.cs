@@ -7,11 +7,19 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Server.Connect;
 
-/// <summary>The provider that currently signs certificates, and the published root that they must verify against. Immutable.</summary>
+/// <summary>
+/// The provider that currently signs certificates, and the published root that they must verify against. The properties are immutable.
+/// </summary>
 internal sealed class ActiveCa
 {
     private readonly X509Certificate2[] _roots;
     private readonly X509Certificate2[] _intermediates;
+
+    /// <summary>
+    /// The built-in provider's key whose chain has been verified, and when that chain expires. The provider sets a leaf's key and identity
+    /// itself, so further leaves of that key need no verification, unless the chain restricts their names.
+    /// </summary>
+    private (string? KeyId, DateTimeOffset Expiry) _verifiedSigner;
 
     /// <exception cref="CertificateException">A certificate of the root cannot be parsed.</exception>
     public ActiveCa(ICaProvider provider, CARoot root)
@@ -54,22 +62,24 @@ internal sealed class ActiveCa
     /// Verifies a leaf certificate from the provider, and appends the unexpired intermediates. Must not be called concurrently. A start of
     /// validity in the future is accepted, because it only shows that two clocks differ.
     /// </summary>
-    public RpcResult<IssuedCert> Complete(X509Certificate2 leaf, SigningRequest request, SpiffeId id, DateTimeOffset now)
+    public RpcResult<IssuedCert> Complete(string pem, SigningRequest request, SpiffeId id, DateTimeOffset now)
     {
         try
         {
-            X509Certificate2[] chain = [leaf, .. _intermediates.Where(each => GetExpiry(each) > now)];
-            if ((CheckSubject(leaf, request, id) ?? CheckChain(chain, now)) is { } problem) return Reject(problem);
+            CertificateFields leaf = CertificateDer.Read(pem);
+            X509Certificate2[] intermediates = [.. _intermediates.Where(each => GetExpiry(each) > now)];
+            bool isVerified = leaf.AuthorityKeyId == _verifiedSigner.KeyId && now < _verifiedSigner.Expiry && now < leaf.End;
+            if (!isVerified && Verify(leaf, intermediates, request, id, now) is { } problem) return Reject(problem);
             return new IssuedCert
             {
-                SerialNumber = CertificateText.SerialNumber(leaf),
-                CertPem = CertificateChains.ToPem(chain),
+                SerialNumber = leaf.SerialNumber,
+                CertPem = leaf.Pem + CertificateChains.ToPem(intermediates),
                 Service = (id as SpiffeService)?.Service ?? "",
                 ServiceUri = id is SpiffeService ? id.ToString() : "",
                 Agent = (id as SpiffeAgent)?.Node ?? "",
                 AgentUri = id is SpiffeAgent ? id.ToString() : "",
-                ValidAfter = GoTime.From(leaf.NotBefore.ToUniversalTime()),
-                ValidBefore = GoTime.From(leaf.NotAfter.ToUniversalTime()),
+                ValidAfter = GoTime.From(leaf.Start.UtcDateTime),
+                ValidBefore = GoTime.From(leaf.End.UtcDateTime),
             };
         }
         catch (CertificateException ex)
@@ -96,10 +106,16 @@ internal sealed class ActiveCa
         return hasIdentity ? null : $"its identity is not {id}";
     }
 
-    private string? CheckChain(X509Certificate2[] chain, DateTimeOffset now)
+    private string? Verify(
+        CertificateFields fields, X509Certificate2[] intermediates, SigningRequest request, SpiffeId id, DateTimeOffset now)
     {
-        X509Certificate2[] path = CertificateChains.Build(chain, _roots);
+        using X509Certificate2 leaf = CertificateText.Read(fields.Pem);
+        if (CheckSubject(leaf, request, id) is { } problem) return problem;
+        X509Certificate2[] path = CertificateChains.Build([leaf, .. intermediates], _roots);
         if (path.Length == 0) return $"it does not verify against the active root {Root.Id} and its unexpired intermediates";
-        return Array.Find(path, each => GetExpiry(each) <= now) is { } expired ? $"\"{expired.Subject}\" in its chain has expired" : null;
+        if (Array.Find(path, each => GetExpiry(each) <= now) is { } expired) return $"\"{expired.Subject}\" in its chain has expired";
+        if (Provider is BuiltInProvider && path.All(static each => each.Extensions[NameConstraints.Id] is null))
+            _verifiedSigner = (fields.AuthorityKeyId, path.Min(GetExpiry));
+        return null;
     }
 }

@@ -112,14 +112,14 @@ internal sealed class BuiltInProvider : ICaProvider
         }
     }
 
-    public ValueTask<RpcResult<X509Certificate2>> SignAsync(SigningRequest request, SpiffeId id) => WithSignerAsync(
+    public ValueTask<RpcResult<string>> SignAsync(SigningRequest request, SpiffeId id) => WithSignerAsync(
         (ca, serial) => ca.SignLeaf(request, id, serial, Settings.LeafLifetime, _context.Now));
 
     /// <summary>The certificate never leaves the leader, so it uses up no serial number.</summary>
-    public ValueTask<RpcResult<X509Certificate2>> SignTrialAsync(SigningRequest request, SpiffeId id) => new(
+    public ValueTask<RpcResult<string>> SignTrialAsync(SigningRequest request, SpiffeId id) => new(
         Stored is { PrivateKey.Length: > 0 } stored
             ? CreateSigner(stored).SignLeaf(request, id, serial: 1, Settings.LeafLifetime, _context.Now)
-            : RpcResult<X509Certificate2>.Fail(NotInitialized));
+            : RpcResult<string>.Fail(NotInitialized));
 
     public ValueTask<RpcResult<string>> SignIntermediateAsync(SigningRequest request, bool isForSecondary) => WithSignerAsync(
         (ca, serial) => ca.SignIntermediate(request, serial, Settings.IntermediateLifetime, _context.Now));
@@ -197,18 +197,18 @@ internal sealed class BuiltInProvider : ICaProvider
             ? RpcResult<ulong>.Fail("error computing next serial number: " + error) : (ulong)counted.Value!;
     }
 
-    private async ValueTask<RpcResult<T>> WithSignerAsync<T>(Func<MeshCa, ulong, T> sign)
+    private async ValueTask<RpcResult<string>> WithSignerAsync(Func<MeshCa, ulong, string> sign)
     {
-        if (Stored is not { PrivateKey.Length: > 0 } stored) return RpcResult<T>.Fail(NotInitialized);
+        if (Stored is not { PrivateKey.Length: > 0 } stored) return RpcResult<string>.Fail(NotInitialized);
         try
         {
             MeshCa ca = CreateSigner(stored);
             RpcResult<ulong> serial = await NextSerialAsync();
-            return serial.Error is { } error ? RpcResult<T>.Fail(error) : sign(ca, serial.Value);
+            return serial.Error is { } error ? RpcResult<string>.Fail(error) : sign(ca, serial.Value);
         }
         catch (CertificateException ex)
         {
-            return RpcResult<T>.Fail(ex.Message);
+            return RpcResult<string>.Fail(ex.Message);
         }
     }
 

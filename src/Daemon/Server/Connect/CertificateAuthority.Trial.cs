@@ -23,11 +23,10 @@ internal sealed partial class CertificateAuthority
         var id = new SpiffeService(new SpiffeSigning(provider.ClusterId).Host, context.Server.Datacenter, TrialService);
         using SigningKey key = SigningKey.Create();
         SigningRequest request = SigningRequest.Read(SigningRequest.Create(id, key));
-        RpcResult<X509Certificate2> signed = await provider.SignTrialAsync(request, id);
+        RpcResult<string> signed = await provider.SignTrialAsync(request, id);
         if (signed.Error is { } unsigned) return unsigned;
 
-        using X509Certificate2 leaf = signed.Value;
-        RpcResult<IssuedCert> issued = new ActiveCa(provider, root).Complete(leaf, request, id, context.Now);
+        RpcResult<IssuedCert> issued = new ActiveCa(provider, root).Complete(signed.Value, request, id, context.Now);
         return issued.Error ?? (trusted is null || IsAcceptedBy(trusted, issued.Value, root) ? null
             : $"services that trust only the current root would reject them; {ForceAdvice}");
     }

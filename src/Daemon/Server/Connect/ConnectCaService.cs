@@ -1,4 +1,3 @@
-using System.Security.Cryptography.X509Certificates;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Pki;
@@ -82,10 +81,9 @@ internal sealed class ConnectCaService(ConnectContext context, BlockingQuery que
     /// <summary>Signs and verifies a certificate. A request that overlaps with a rotation, a renewal or a repair is retried once.</summary>
     private async ValueTask<RpcResult<IssuedCert>> IssueAsync(ActiveCa active, SigningRequest request, SpiffeId id, bool mayRetry)
     {
-        RpcResult<X509Certificate2> signed = await active.Provider.SignAsync(request, id);
-        using X509Certificate2? leaf = signed.Error is null ? signed.Value : null;
+        RpcResult<string> signed = await active.Provider.SignAsync(request, id);
         RpcResult<IssuedCert> issued = signed.Error is { } unsigned ? RpcResult<IssuedCert>.Fail(unsigned)
-            : await _verification.RunAsync(() => active.Complete(leaf!, request, id, context.Now));
+            : await _verification.RunAsync(() => active.Complete(signed.Value, request, id, context.Now));
         if (issued.Error is not { } error || ConnectCaMethods.IsRateLimited(error)) return issued;
         if (ca.Active == active) ca.ReportSigningError(error);
         // A certificate that does not verify may come from an intermediate that is on trial, or about to become active.

@@ -1,4 +1,3 @@
-using System.Security.Cryptography.X509Certificates;
 using Consul.Fast.Daemon.Pki.Mesh;
 
 namespace Consul.Fast.Daemon.Server.Connect;
@@ -6,7 +5,7 @@ namespace Consul.Fast.Daemon.Server.Connect;
 /// <summary>
 /// Holds the CA's keys and signs with them, for one configuration and at most one leadership term. <see cref="CertificateAuthority"/>
 /// decides what is published in the roots. <see cref="SignAsync"/>, <see cref="SignIntermediateAsync"/> and <see cref="Health"/> are thread
-/// safe; the other members are used by one operation at a time. Strings are in PEM, and errors never contain credentials.
+/// safe; the other members are used by one operation at a time. Certificates are in PEM, and errors never contain credentials.
 /// </summary>
 /// <remarks>
 /// An intermediate is first selected, which does not affect signing, then published through Raft, and only then activated.
@@ -45,10 +44,10 @@ internal interface ICaProvider : IDisposable
     ValueTask<string?> DeleteIntermediateAsync(string certificate);
 
     /// <summary>Signs a leaf certificate for a service or an agent.</summary>
-    ValueTask<RpcResult<X509Certificate2>> SignAsync(SigningRequest request, SpiffeId id);
+    ValueTask<RpcResult<string>> SignAsync(SigningRequest request, SpiffeId id);
 
     /// <summary>Signs a leaf certificate with the selected intermediate or the root, even before it has been activated.</summary>
-    ValueTask<RpcResult<X509Certificate2>> SignTrialAsync(SigningRequest request, SpiffeId id);
+    ValueTask<RpcResult<string>> SignTrialAsync(SigningRequest request, SpiffeId id);
 
     /// <summary>Signs an intermediate certificate with the root.</summary>
     /// <param name="isForSecondary">Whether the certificate is for another datacenter.</param>

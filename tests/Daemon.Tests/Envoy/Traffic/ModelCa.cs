@@ -37,8 +37,7 @@ internal sealed class ModelCa
         string[] names = $"{(isVault ? CommonNames.Read(id) : "")},{leaf?.DnsNames}".Split(',', StringSplitOptions.RemoveEmptyEntries);
         using var key = SigningKey.Create();
         string pem = (isVault ? _intermediate : _root).SignLeaf(
-            SigningRequest.Read(SigningRequest.Create(id, key, names)), id, serial: 3, TimeSpan.FromDays(1), DateTimeOffset.UtcNow)
-            .ExportCertificatePem() + "\n";
+            SigningRequest.Read(SigningRequest.Create(id, key, names)), id, serial: 3, TimeSpan.FromDays(1), DateTimeOffset.UtcNow);
         return new IssuedCert { CertPem = isVault ? pem + _intermediatePem : pem, PrivateKeyPem = key.Export() };
     });
 }

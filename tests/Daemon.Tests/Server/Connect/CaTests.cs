@@ -4,6 +4,7 @@ using System.Text.Json;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Pki;
+using Consul.Fast.Daemon.Pki.Agents;
 using Consul.Fast.Daemon.Pki.Mesh;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
@@ -78,6 +79,35 @@ public sealed class CaTests : IAsyncLifetime
         async Task<string> ConfigureAsync(object config, bool isForced) => (await _server.PutAsync(
             "/v1/connect/ca/configuration",
             JsonSerializer.Serialize(new { Provider = "consul", Config = config, ForceWithoutCrossSigning = isForced }))).Body;
+    }
+
+    [Fact]
+    public async Task Name_constraints_of_the_root_apply_to_every_leaf()
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest("CN=constrained", key, HashAlgorithmName.SHA256);
+        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, critical: true));
+        request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
+        request.CertificateExtensions.Add(NameConstraints.Permit(["consul", "example"]));
+        using X509Certificate2 root = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddHours(-1), DateTimeOffset.UtcNow.AddYears(1));
+        var config = new { RootCert = root.ExportCertificatePem(), PrivateKey = key.ExportECPrivateKeyPem() };
+        Assert.Equal((200, ""), await ConfigureAsync(JsonSerializer.Serialize(new { Provider = "consul", Config = config })));
+        ActiveCa active = (await _ca.ActiveAsync())!;
+
+        Assert.Null(Verify(active, DateTimeOffset.UtcNow, "web.example"));
+        Assert.Contains("does not verify", Verify(active, DateTimeOffset.UtcNow, "web.test"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Verified_leaf_vouches_neither_for_another_key_nor_for_a_later_time()
+    {
+        ActiveCa active = (await _ca.ActiveAsync())!;
+        Assert.Null(Verify(active, DateTimeOffset.UtcNow));
+        using SigningKey key = SigningKey.Create();
+        var other = MeshCa.Read(MeshCa.CreateRoot(key.Export(), "other", new SpiffeSigning("x"), 1, DateTimeOffset.UtcNow), key.Export());
+
+        Assert.Contains("does not verify", Verify(active, DateTimeOffset.UtcNow, signer: other), StringComparison.Ordinal);
+        Assert.Contains("in its chain has expired", Verify(active, active.RootExpiry), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -361,6 +391,17 @@ public sealed class CaTests : IAsyncLifetime
     {
         using SigningKey key = SigningKey.Create();
         return await _server.Services.CallAsync(ConnectCaMethods.Sign, new CASignRequest { Csr = SigningRequest.Create(id, key) });
+    }
+
+    /// <summary>Signs a leaf at the given time, by default with the provider's key, and returns the error of its verification.</summary>
+    private string? Verify(ActiveCa active, DateTimeOffset now, string dnsName = "web.example", MeshCa? signer = null)
+    {
+        CAConsulProviderState stored = _server.Store.Current.CaProviderState(((BuiltInProvider)active.Provider).Id)!;
+        var id = new SpiffeService(TrustDomain, "dc1", "web");
+        using SigningKey key = SigningKey.Create();
+        SigningRequest request = SigningRequest.Read(SigningRequest.Create(id, key, [dnsName]));
+        string pem = (signer ?? MeshCa.Read(stored.RootCert, stored.PrivateKey)).SignLeaf(request, id, 9, TimeSpan.FromHours(1), now);
+        return active.Complete(pem, request, id, now).Error;
     }
 
     private IEnumerable<CARequest> Commands()

@@ -116,7 +116,7 @@ internal sealed class StubVault(TimeProvider time)
     {
         Assert.True((bool?)body["exclude_cn_from_sans"], "Vault would add the common name of an older agent's CSR as a DNS name");
         SigningRequest csr = ReadCsr(body);
-        string pem = Forge?.Invoke(csr) ?? GetIssuer(issuer).SignLeaf(csr, csr.ReadIdentity()!, ++_serial, ReadTtl(body), time.GetUtcNow()).ExportCertificatePem();
+        string pem = Forge?.Invoke(csr) ?? GetIssuer(issuer).SignLeaf(csr, csr.ReadIdentity()!, ++_serial, ReadTtl(body), time.GetUtcNow());
         return new { data = new { certificate = pem } };
     }
 

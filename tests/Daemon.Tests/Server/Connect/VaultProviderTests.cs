@@ -208,7 +208,7 @@ public sealed class VaultProviderTests : IAsyncLifetime
         _vault.Forge = csr => ca.SignLeaf(
             defect == "key" ? csr with { Key = key.PublicKey } : csr,
             defect == "identity" ? new SpiffeService("x.consul", "dc1", "db") : csr.ReadIdentity()!, 1,
-            defect == "expiry" ? TimeSpan.FromSeconds(1) : TimeSpan.FromHours(72), now).ExportCertificatePem();
+            defect == "expiry" ? TimeSpan.FromSeconds(1) : TimeSpan.FromHours(72), now);
         Task<RpcResult<IssuedCert>> signing = SignAsync();
         await AdvanceUntilAsync(TimeSpan.FromMilliseconds(100), () => signing.IsCompleted);
         Assert.Contains(error, (await signing).Error, StringComparison.Ordinal);
@@ -233,7 +233,7 @@ public sealed class VaultProviderTests : IAsyncLifetime
         await UseVaultAsync();
         CARoot before = Root;
         _vault.Fail = path => !maySelectIssuer && path.StartsWith("int/issuer/default/sign", StringComparison.Ordinal) ? (403, Denied) : null;
-        _vault.Forge = csr => _vault.GetIssuer("key1").SignLeaf(csr, new SpiffeService("x.consul", "dc1", "db"), 1, TimeSpan.FromHours(1), _time.GetUtcNow()).ExportCertificatePem();
+        _vault.Forge = csr => _vault.GetIssuer("key1").SignLeaf(csr, new SpiffeService("x.consul", "dc1", "db"), 1, TimeSpan.FromHours(1), _time.GetUtcNow());
         Assert.StartsWith("the CA could not sign usable certificates afterwards", await ConfigureAsync(root: "other"), StringComparison.Ordinal);
 
         _vault.Forge = null;

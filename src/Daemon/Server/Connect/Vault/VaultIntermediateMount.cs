@@ -106,10 +106,10 @@ internal sealed class VaultIntermediateMount(
     public Task UnmountAsync() => _pki.UnmountAsync();
 
     /// <summary>Does not wait for a quota, because agents retry with jitter.</summary>
-    public Task<X509Certificate2> SignAsync(SigningRequest request) => SendCsrAsync(request, _signPath, waitsForQuota: false);
+    public Task<string> SignAsync(SigningRequest request) => SendCsrAsync(request, _signPath, waitsForQuota: false);
 
     /// <summary>With the minimal policy, the selected issuer must be the default for the duration of the request.</summary>
-    public async Task<X509Certificate2> SignTrialAsync(SigningRequest request)
+    public async Task<string> SignTrialAsync(SigningRequest request)
     {
         string current = _maySelectIssuer ? _selectedIssuer : await ReadDefaultAsync();
         if (current != _selectedIssuer) await SetDefaultAsync(_selectedIssuer);
@@ -123,13 +123,13 @@ internal sealed class VaultIntermediateMount(
         }
     }
 
-    private async Task<X509Certificate2> SendCsrAsync(SigningRequest request, string path, bool waitsForQuota)
+    private async Task<string> SendCsrAsync(SigningRequest request, string path, bool waitsForQuota)
     {
         // Vault would also certify the common name as a DNS name, with which Consul's sidecars do not identify a peer's service.
         VaultRequest signing = VaultRequest.Put(
             _mount, path, new("csr", request.ToPem()), new("ttl", GoDuration.Format(settings.Common.LeafLifetime)),
             new("exclude_cn_from_sans", true));
-        return CertificateText.Read((await session.SendAsync(signing with { WaitsForQuota = waitsForQuota })).Require("certificate"));
+        return (await session.SendAsync(signing with { WaitsForQuota = waitsForQuota })).Require("certificate");
     }
 
     /// <summary>Sends a signing request without a CSR, which always fails. Returns the error if the policy denies it.</summary>

@@ -1,4 +1,3 @@
-using System.Security.Cryptography.X509Certificates;
 using Consul.Fast.Daemon.Pki;
 using Consul.Fast.Daemon.Pki.Mesh;
 using Microsoft.Extensions.Logging;
@@ -70,16 +69,16 @@ internal sealed class VaultProvider : ICaProvider
     public ValueTask<string?> DeleteIntermediateAsync(string certificate) =>
         RunAsync(() => _intermediate.DeleteAsync(certificate), isOptional: true);
 
-    public ValueTask<RpcResult<X509Certificate2>> SignAsync(SigningRequest request, SpiffeId id)
+    public ValueTask<RpcResult<string>> SignAsync(SigningRequest request, SpiffeId id)
     {
         // Vault copies the URI from the CSR, and another spelling of a service's identity would avoid the intentions that deny it.
         string expected = request.ReadIdentity()?.ToString() ?? "";
         return request.Names.Uris is [var uri] && uri == expected
             ? _gate.RunAsync(() => _intermediate.SignAsync(request))
-            : new(RpcResult<X509Certificate2>.Fail($"the SPIFFE ID in the CSR must be written as {expected}"));
+            : new(RpcResult<string>.Fail($"the SPIFFE ID in the CSR must be written as {expected}"));
     }
 
-    public ValueTask<RpcResult<X509Certificate2>> SignTrialAsync(SigningRequest request, SpiffeId id) =>
+    public ValueTask<RpcResult<string>> SignTrialAsync(SigningRequest request, SpiffeId id) =>
         RunAsync(() => _intermediate.SignTrialAsync(request));
 
     public ValueTask<RpcResult<string>> SignIntermediateAsync(SigningRequest request, bool isForSecondary) =>

@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using Consul.Fast.Daemon.Pki;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Net.Timers;
 
@@ -31,14 +30,14 @@ internal sealed class VaultSigningGate(TimeProvider time)
     /// <summary>Lets requests through again, after a check has found Vault working.</summary>
     public void Reset() => _failure = null;
 
-    public async ValueTask<RpcResult<T>> RunAsync<T>(Func<Task<T>> sign)
+    public async ValueTask<RpcResult<string>> RunAsync(Func<Task<string>> sign)
     {
         bool isTrial;
         lock (_gate)
         {
             if (_failure is { } failure && (_isTrialRunning || time.GetElapsedTime(_failedAt) < s_trialInterval))
-                return RpcResult<T>.Fail(failure);
-            if (_admitted == ConcurrencyMax + WaitingMax) return RpcResult<T>.Fail(ConnectCaMethods.RateLimited);
+                return RpcResult<string>.Fail(failure);
+            if (_admitted == ConcurrencyMax + WaitingMax) return RpcResult<string>.Fail(ConnectCaMethods.RateLimited);
             _admitted++;
             isTrial = _failure is not null;
             _isTrialRunning |= isTrial;
@@ -46,7 +45,7 @@ internal sealed class VaultSigningGate(TimeProvider time)
 
         try
         {
-            return await TryEnterAsync() ? await SignInSlotAsync(sign, isTrial) : RpcResult<T>.Fail(ConnectCaMethods.RateLimited);
+            return await TryEnterAsync() ? await SignInSlotAsync(sign, isTrial) : RpcResult<string>.Fail(ConnectCaMethods.RateLimited);
         }
         finally
         {
@@ -66,12 +65,12 @@ internal sealed class VaultSigningGate(TimeProvider time)
         return entering.IsCompletedSuccessfully;
     }
 
-    private async ValueTask<RpcResult<T>> SignInSlotAsync<T>(Func<Task<T>> sign, bool isTrial)
+    private async ValueTask<RpcResult<string>> SignInSlotAsync(Func<Task<string>> sign, bool isTrial)
     {
         try
         {
-            if (!isTrial && _failure is { } failure) return RpcResult<T>.Fail(failure);
-            T certificate = await sign();
+            if (!isTrial && _failure is { } failure) return RpcResult<string>.Fail(failure);
+            string certificate = await sign();
             _failure = null;
             return certificate;
         }
@@ -79,12 +78,12 @@ internal sealed class VaultSigningGate(TimeProvider time)
         {
             // One caller's invalid CSR must not stop the others.
             _failure = null;
-            return RpcResult<T>.Fail(ex.Status == 429 ? ConnectCaMethods.RateLimited : ex.Message);
+            return RpcResult<string>.Fail(ex.Status == 429 ? ConnectCaMethods.RateLimited : ex.Message);
         }
-        catch (Exception ex) when (ex is VaultException or CertificateException)
+        catch (VaultException ex)
         {
             lock (_gate) (_failure, _failedAt) = (ex.Message, time.GetTimestamp());
-            return RpcResult<T>.Fail(ex.Message);
+            return RpcResult<string>.Fail(ex.Message);
         }
         finally
         {
