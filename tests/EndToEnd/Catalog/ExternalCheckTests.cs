@@ -39,7 +39,7 @@ public sealed class ExternalCheckTests : IDisposable
         await Until.True(async () => await CountInDnsAsync(agent) == 0, "the service to leave DNS");
         Assert.Equal("Deregistered service: postgres\n", (await agent.Run("services", "deregister", "-node=db", file)).Out);
         Assert.Empty((await agent.Api.Get("/v1/health/node/db")).Json.EnumerateArray());
-        Assert.Contains("has no service with the ID \"postgres\"", (await agent.Run("services", "deregister", "-node=db", file)).Error);
+        Assert.Contains("has no service with the ID \"postgres\", or the token lacks", (await agent.Run("services", "deregister", "-node=db", file)).Error);
     }
 
     [Fact]

@@ -63,7 +63,11 @@ internal sealed class ExternalNode(ConsulClient client, string name, JsonElement
     public async Task DeregisterAsync(string serviceId)
     {
         if (!_serviceIds.Contains(serviceId, StringComparer.OrdinalIgnoreCase))
-            throw new CommandException($"node {GoText.Quote(name)} has no service with the ID {GoText.Quote(serviceId)}");
+        {
+            throw new CommandException($"node {GoText.Quote(name)} has no service with the ID {GoText.Quote(serviceId)}, "
+                + "or the token lacks node:read or service:read for it");
+        }
+
         using var body = new ByteArrayContent(JsonBytes.EncodeObject(json =>
         {
             json.WriteString("Datacenter", client.Settings.Datacenter);
