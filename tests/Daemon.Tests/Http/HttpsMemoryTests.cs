@@ -84,6 +84,22 @@ public sealed class HttpsMemoryTests : IDisposable
         await AssertClosesAsync(idle);
     }
 
+    /// <summary>A client acknowledges the server's settings while the response is on its way.</summary>
+    [Fact]
+    public async Task Excess_http2_connection_accepts_input_after_its_response_until_a_deadline()
+    {
+        await using HttpTestServer server = await StartAsync(_small);
+        await FillAsync(server, "2.0", Fitting);
+        await using SslStream excess = await OpenAsync(server, "2.0");
+        long start = Stopwatch.GetTimestamp();
+
+        await RawHttp2.SendAsync(excess, new(":method", "GET"), new(":scheme", "https"), new(":authority", "test"), new(":path", "/v1/body"));
+        await AssertClosesAsync(excess);
+
+        await Until.True(async () => await Record.ExceptionAsync(() => excess.WriteAsync(new byte[100]).AsTask()) is IOException);
+        Assert.True(Stopwatch.GetElapsedTime(start) > TimeSpan.FromSeconds(1.5));
+    }
+
     [Fact]
     public async Task Silent_connections_and_failed_handshakes_hold_no_slot()
     {

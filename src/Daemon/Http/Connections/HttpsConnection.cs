@@ -36,8 +36,8 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
     /// <summary>How long a temporary connection may keep other connections waiting without sending a request.</summary>
     private static readonly TimeSpan TemporaryIdleLimit = TimeSpan.FromSeconds(2);
 
-    /// <summary>How long an evicted HTTP/2 connection may take to close. Its memory is no longer counted, so this is short.</summary>
-    private static readonly TimeSpan EvictionLimit = TimeSpan.FromSeconds(2);
+    /// <summary>How long a client may take to close after GOAWAY. That holds a slot or uncounted memory, so this is short.</summary>
+    private static readonly TimeSpan GoAwayLimit = TimeSpan.FromSeconds(2);
 
     private static readonly PinnedBlockPool s_records = new(RecordBytes, retainedMax: 256);
 
@@ -145,6 +145,7 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
         if (!IsTemporary) return;
         _deadline.CancelAfter(Timeout.InfiniteTimeSpan);
         // The close is announced before the response, so that the client does not send its next request into it.
+        _isGoingAway = IsHttp2;
         _lifetime.RequestClose();
     }
 
@@ -160,7 +161,7 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
         {
             _isGoingAway = true;
             lifetime.RequestClose();
-            await Task.Delay(EvictionLimit, _closed.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(GoAwayLimit, _closed.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         Abort();
@@ -187,7 +188,12 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
         Leave();
         await _input.Reader.CompleteAsync();
         if (_stream is not null) await SendCloseNotifyAsync(_stream);
-        if (_isGoingAway) await _receiving;
+        if (_isGoingAway)
+        {
+            _deadline.CancelAfter(GoAwayLimit);
+            await _receiving;
+        }
+
         Abort();
         await _receiving;
         if (_stream is not null) await _stream.DisposeAsync();
@@ -253,7 +259,7 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
                 if (flushed.IsCompleted || flushed.IsCanceled) break;
             }
 
-            // Input to a closed socket resets the connection, which can fail the client's request before it has read the GOAWAY.
+            // Input to a closed socket resets the connection, which can fail a request before the client has read its response or GOAWAY.
             if (_isGoingAway) await stream.CopyToAsync(Stream.Null, PinnedBlockPool.SmallBlock);
         }
         catch (Exception ex) when (CloseReason.IsLoss(ex))
