@@ -73,7 +73,7 @@ public sealed class ExternalCheckTests : IDisposable
         foreach ((string node, string check, string error) in cases)
             Assert.Contains(error, (await agent.Run("services", "register", $"-node={node}", await WriteServiceAsync(agent, check))).Error);
         Assert.Contains("needs an address", (await agent.Run("services", "register", "-node=db", "-name=postgres")).Error);
-        Assert.Equal("null", (await agent.Api.Get("/v1/catalog/node/db")).Text.Trim());
+        Assert.Empty((await agent.Api.Get("/v1/catalog/nodes?filter=Node==db")).Expect(200).Json.EnumerateArray());
 
         Assert.Equal(0, (await agent.Run("services", "register", "-node=db", "-node-meta=zone=dmz", await WriteServiceAsync(agent, tcp))).Exit);
 

@@ -51,7 +51,8 @@ public sealed class ClusterTests : IDisposable
         await Cluster.Sees(server, "c1", status: 3);
         await Cluster.Sees(other, "c1", status: 3);
         await Cluster.Health(server, "c1", null);
-        Assert.Equal("null", (await server.Api.Get("/v1/catalog/node/c1")).Text.Trim());
+        // /v1/catalog/node/c1 would also find a node whose random ID starts with c1.
+        Assert.Empty((await server.Api.Get("/v1/catalog/nodes?filter=Node==c1")).Expect(200).Json.EnumerateArray());
         Assert.Equal(200, (await server.Api.Put("/v1/agent/force-leave/c1?prune")).Status);
         await Cluster.Sees(server, "c1", status: 0);
         AgentResponse unknown = await server.Api.Put("/v1/agent/force-leave/nobody");
