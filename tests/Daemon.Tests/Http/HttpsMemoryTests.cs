@@ -33,6 +33,7 @@ public sealed class HttpsMemoryTests : IDisposable
     private readonly List<HttpClient> _clients = [];
     private readonly TaskCompletionSource _held = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _released = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _bodyRead = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task _handlerMayEnd = Task.CompletedTask;
     private int _heldCalls;
 
@@ -263,11 +264,14 @@ public sealed class HttpsMemoryTests : IDisposable
         await using HttpTestServer server = await StartAsync(_small with { Bodies = new BodyQueue(1000, Large, time) });
         HttpClient client = Connect(server, "2.0");
 
-        Task<(int Status, string)>[] writes = [.. Enumerable.Range(0, 4).Select(_ => SendAsync(client, "/v1/body", Large))];
+        Task<(int Status, string)> first = SendAsync(client, "/v1/body", Large);
+        await _bodyRead.Task.WaitAsync(Until.Deadline);
+        Task<(int Status, string)>[] waiting = [SendAsync(client, "/v1/body", Large), SendAsync(client, "/v1/body", Large)];
+        await Until.True(() => time.PendingTimers == waiting.Length);
 
-        Assert.Equal((429, BodyQueue.Rejection), await await Task.WhenAny(writes));
+        Assert.Equal((429, BodyQueue.Rejection), await SendAsync(client, "/v1/body", Large));
         finish.SetResult();
-        Assert.Equal([200, 200, 200, 429], (await Task.WhenAll(writes)).Select(static response => response.Status).Order());
+        Assert.All(await Task.WhenAll([first, .. waiting]), static response => Assert.Equal(200, response.Status));
     }
 
     private static async Task<(int Status, string Body)> SendAsync(HttpClient client, string target, int bodyBytes = 0)
@@ -317,6 +321,7 @@ public sealed class HttpsMemoryTests : IDisposable
     private async ValueTask HandleAsync(HttpExchange exchange)
     {
         int length = (await exchange.ReadRawBodyAsync(BodyLimit.Definition)).Length;
+        _bodyRead.TrySetResult();
         await _handlerMayEnd;
         exchange.Text(200, $"{length}");
     }
