@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Consul.Fast.Net.Text;
 
 namespace Consul.Fast.Daemon.Pki;
 
@@ -87,7 +88,7 @@ internal sealed class SigningKey : IDisposable
             key.ImportFromPem(pem);
             return true;
         }
-        catch (Exception other) when (other is ArgumentException or CryptographicException)
+        catch (Exception other) when (PemText.IsKeyError(other))
         {
             return false;
         }

@@ -21,6 +21,10 @@ public static class PemText
         return isPortable ? text : blocks.ToString();
     }
 
+    /// <summary>Returns whether loading a key has failed because it is invalid. An unknown curve counts as unsupported.</summary>
+    public static bool IsKeyError(Exception exception) =>
+        exception is CryptographicException or ArgumentException or PlatformNotSupportedException;
+
     /// <summary>Each boundary must have its own line, and no line of the content may be empty or have blanks.</summary>
     private static bool IsPortable(ReadOnlySpan<char> text, PemFields block)
     {

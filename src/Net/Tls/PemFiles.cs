@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Net.Text;
 
 namespace Consul.Fast.Net.Tls;
 
@@ -102,7 +103,7 @@ public sealed class PemFiles(TlsSettings settings)
             certificate = X509Certificate2.CreateFromPem(certText, keyText);
             return null;
         }
-        catch (Exception exception) when (exception is CryptographicException or ArgumentException)
+        catch (Exception exception) when (PemText.IsKeyError(exception))
         {
             Exception cause = exception.InnerException ?? exception;
             return cause is ArgumentException || others.Count > 0

@@ -1,11 +1,11 @@
 using System.Net.Security;
-using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Consul.Fast.Daemon.Config.Sources;
 using Consul.Fast.Daemon.Json.Trees;
 using Consul.Fast.Daemon.Outbound;
 using Consul.Fast.Net.Platform;
+using Consul.Fast.Net.Text;
 
 namespace Consul.Fast.Daemon.AutoJoin.Providers;
 
@@ -156,7 +156,7 @@ internal sealed class KubernetesAccess : IDisposable
             _certificates.Add(identity);
             return PlatformTls.CreateContext(identity, issuers);
         }
-        catch (Exception ex) when (ex is CryptographicException or ArgumentException)
+        catch (Exception ex) when (PemText.IsKeyError(ex))
         {
             throw new DiscoveryException("client-key is not the private key of client-certificate");
         }

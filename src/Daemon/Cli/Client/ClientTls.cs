@@ -5,6 +5,7 @@ using System.Security.Cryptography.X509Certificates;
 using Consul.Fast.Daemon.Pki.Agents;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Platform;
+using Consul.Fast.Net.Text;
 using Consul.Fast.Net.Tls;
 
 namespace Consul.Fast.Daemon.Cli.Client;
@@ -213,7 +214,7 @@ internal sealed class ClientTls
             string setting = path == settings.ClientCert ? CertificateSetting : KeySetting;
             error = GoErrors.File("open", path, ex) + FileRemedy.Describe(ex, path, setting);
         }
-        catch (Exception ex) when (ex is CryptographicException or ArgumentException)
+        catch (Exception ex) when (PemText.IsKeyError(ex))
         {
             error = key.Contains("ENCRYPTED", StringComparison.Ordinal)
                 ? $"tls: the private key in {path} is encrypted; write it without a passphrase"

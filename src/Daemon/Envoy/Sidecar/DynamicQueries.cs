@@ -6,6 +6,7 @@ using Consul.Fast.Daemon.Envoy.Jwt;
 using Consul.Fast.Daemon.Envoy.Rbac;
 using Consul.Fast.Daemon.Envoy.Resources;
 using Consul.Fast.Daemon.Envoy.Snapshot;
+using Consul.Fast.Net.Text;
 
 namespace Consul.Fast.Daemon.Envoy.Sidecar;
 
@@ -55,7 +56,7 @@ internal sealed record LeafSecretQuery(string Service) : DerivedQuery<XdsResourc
         {
             X509Certificate2.CreateFromPem(leaf.CertPem, leaf.PrivateKeyPem).Dispose();
         }
-        catch (Exception ex) when (ex is CryptographicException or ArgumentException)
+        catch (Exception ex) when (PemText.IsKeyError(ex))
         {
             snapshot.Warn($"withholding the certificate of {Service}, which is invalid or does not match its key: {ex.Message}");
             return null;

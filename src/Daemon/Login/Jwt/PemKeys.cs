@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Consul.Fast.Net.Text;
 
 namespace Consul.Fast.Daemon.Login.Jwt;
 
@@ -19,7 +20,7 @@ internal static class PemKeys
         {
             return Read(text[fields.Label] == "CERTIFICATE" ? GetKey(data) : PublicKey.CreateFromSubjectPublicKeyInfo(data, out _));
         }
-        catch (CryptographicException)
+        catch (Exception ex) when (PemText.IsKeyError(ex))
         {
             return null;
         }

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Consul.Fast.Net.Text;
 
 namespace Consul.Fast.Storage.ConfigEntries;
 
@@ -25,7 +26,7 @@ internal static class InlineCertificateRules
             X509Certificate2.CreateFromPem(entry.Certificate, entry.PrivateKey).Dispose();
             return null;
         }
-        catch (Exception ex) when (ex is CryptographicException or ArgumentException)
+        catch (Exception ex) when (PemText.IsKeyError(ex))
         {
             return problem;
         }
