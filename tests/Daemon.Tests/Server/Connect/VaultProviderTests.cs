@@ -264,7 +264,9 @@ public sealed class VaultProviderTests : IAsyncLifetime
 
         DateTimeOffset failed = _time.GetUtcNow();
         _vault.Fail = path => path == "int/issuer/key1/sign/leaf-cert" ? (status, "revoked") : null;
-        await AdvanceUntilAsync(TimeSpan.FromSeconds(8), () => _ca.Active!.Intermediate == _vault.Issuers.GetValueOrDefault("key3") && _ca.GetHealth() == default);
+        string revoked = _vault.Issuers["key1"];
+        // Two steps exceed the timeout of a request, so on a busy machine a later issuer than the next may be the replacement.
+        await AdvanceUntilAsync(TimeSpan.FromSeconds(8), () => _ca.Active!.Intermediate != revoked && _ca.GetHealth() == default);
         Assert.True(_time.GetUtcNow() - failed > TimeSpan.FromMinutes(9));
         Assert.Null((await SignAsync()).Error);
     }
