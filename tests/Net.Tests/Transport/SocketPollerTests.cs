@@ -16,10 +16,11 @@ public sealed class SocketPollerTests : IAsyncLifetime, IDisposable
         _polled = _poller.Add(_near.Socket);
     }
 
-    public ValueTask DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         Dispose();
-        return default;
+        // A test can end on the poller's thread, where xunit would then start the next one.
+        await Task.Yield();
     }
 
     public void Dispose()
