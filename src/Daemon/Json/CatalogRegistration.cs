@@ -6,4 +6,5 @@ namespace Consul.Fast.Daemon.Json;
 [ConsulStruct]
 internal sealed record CatalogRegistration(
     string Datacenter, [property: Field("ID")] string Id, string Node, string Address, SortedMap<string>? TaggedAddresses,
-    SortedMap<string>? NodeMeta, bool SkipNodeUpdate, NodeService Service, IReadOnlyList<HealthCheck> Checks);
+    SortedMap<string>? NodeMeta, [property: Field(OmitEmpty = true)] Locality? Locality, bool SkipNodeUpdate, NodeService Service,
+    IReadOnlyList<HealthCheck> Checks);

@@ -82,6 +82,19 @@ public sealed class ExternalCheckTests : IDisposable
     }
 
     [Fact]
+    public async Task New_metadata_keeps_the_locality_of_the_node()
+    {
+        using Agent agent = await Agent.StartRegisteredAsync();
+        const string Locality = """{"Region":"eu","Zone":"a"}""";
+        (await agent.Api.Put("/v1/catalog/register", $$"""{"Node":"db","Address":"192.0.2.1","Locality":{{Locality}}}""")).Expect(200);
+
+        Assert.Equal(0, (await agent.Run("services", "register", "-node=db", "-node-meta=rack=4", "-name=postgres")).Exit);
+
+        JsonElement node = (await agent.Api.Get("/v1/catalog/node/db")).Json.GetProperty("Node");
+        Assert.Equal(("""{"rack":"4"}""", Locality), (node.GetProperty("Meta").GetRawText(), node.GetProperty("Locality").GetRawText()));
+    }
+
+    [Fact]
     public async Task Node_name_does_not_select_the_node_whose_ID_starts_with_it()
     {
         using Agent agent = await Agent.StartRegisteredAsync();

@@ -18,7 +18,7 @@ namespace Consul.Fast.Daemon.Cli.Services;
 internal sealed class ExternalNode(ConsulClient client, string name, JsonElement entry)
 {
     /// <summary>Null if the node does not exist.</summary>
-    private readonly Node? _stored = entry.ValueKind == JsonValueKind.Object ? RecordInput.Node(new JsonFields(entry, "Node")) : null;
+    private readonly Node? _stored = ReadNode(entry);
 
     private readonly string[] _serviceIds = [.. entry.Items("Services").Select(static service => service.Text("ID"))];
     private readonly HealthCheck[] _checks = [.. entry.Items("Checks").Select(ReadCheck)];
@@ -26,10 +26,10 @@ internal sealed class ExternalNode(ConsulClient client, string name, JsonElement
     public static async Task<ExternalNode> ReadAsync(ConsulClient client, string name)
     {
         // What is read is written back. /v1/catalog/node would also find a node by a prefix of its ID, and translate its address.
-        Reply reply = await client.GetAsync("/v1/internal/ui/node/" + QueryText.EscapePath(name));
+        Reply reply = await GetCurrentAsync(client, "/v1/internal/ui/node/", name);
         if (reply.Status == 404) return new ExternalNode(client, name, entry: default);
         if (!reply.TryRead(root => new ExternalNode(client, name, root), out ExternalNode? node, out string error))
-            throw new CommandException($"cannot read node {GoText.Quote(name)}: {error}");
+            throw CreateReadError(name, error);
         if (Array.Exists(node._checks, static check => check.CheckId == ExternalDefinition.AgentCheckId))
             throw new CommandException($"node {GoText.Quote(name)} has an agent; run the command against that agent, without -node");
         return node;
@@ -44,10 +44,11 @@ internal sealed class ExternalNode(ConsulClient client, string name, JsonElement
         SortedMap<string>? nodeMeta = _stored is null && meta.Count == 0
             ? ExternalCheckConfig.DefaultNodeMeta : SortedMap<string>.Create([.. node.Meta ?? SortedMap<string>.Empty, .. meta]);
         bool keepsNode = _stored is not null && meta.Count == 0;
+        Locality? locality = _stored is null || keepsNode ? null : await ReadLocalityAsync();
         CatalogRegistration[] registrations =
         [
             .. services.Select(service => new CatalogRegistration(
-                client.Settings.Datacenter, node.Id, node.Name, node.Address, node.TaggedAddresses, nodeMeta, keepsNode,
+                client.Settings.Datacenter, node.Id, node.Name, node.Address, node.TaggedAddresses, nodeMeta, locality, keepsNode,
                 ConvertService(service), [.. ServiceRegistration.GetChecks(service).Select(check => ConvertCheck(service, check, node))])),
         ];
         foreach (CatalogRegistration registration in registrations)
@@ -78,10 +79,26 @@ internal sealed class ExternalNode(ConsulClient client, string name, JsonElement
         if (reply.Error is { } error) throw new CommandException($"cannot deregister service {GoText.Quote(serviceId)}: {error}");
     }
 
+    private static Task<Reply> GetCurrentAsync(ConsulClient client, string prefix, string name) =>
+        client.GetAsync(prefix + QueryText.EscapePath(name), new QueryText().Add("consistent"));
+
+    private static Node? ReadNode(JsonElement item) =>
+        item.ValueKind == JsonValueKind.Object ? RecordInput.Node(new JsonFields(item, "Node")) : null;
+
     private static HealthCheck ReadCheck(JsonElement item) => RecordInput.HealthCheck(new JsonFields(item, "HealthCheck"));
+
+    private static CommandException CreateReadError(string name, string reason) => new($"cannot read node {GoText.Quote(name)}: {reason}");
 
     private static CommandException CreateError(string service, string reason) =>
         new($"cannot register service {GoText.Quote(service)}: {reason}");
+
+    /// <summary>The node's entry omits its locality, which an update of the node would otherwise remove.</summary>
+    private async Task<Locality?> ReadLocalityAsync()
+    {
+        Reply reply = await GetCurrentAsync(client, "/v1/catalog/node/", name);
+        return reply.TryRead(static root => ReadNode(root.Field("Node")) ?? new Node(), out Node? node, out string error)
+            ? node.Locality : throw CreateReadError(name, error);
+    }
 
     private NodeService ConvertService(ServiceDefinition service)
     {
