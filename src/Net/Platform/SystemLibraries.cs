@@ -8,7 +8,7 @@ namespace Consul.Fast.Net.Platform;
 public static class SystemLibraries
 {
     [SupportedOSPlatformGuard("linux")]
-    private static bool IsStatic { get; } = OperatingSystem.IsLinux() && StaticLinking.IsActive();
+    internal static bool IsStatic { get; } = OperatingSystem.IsLinux() && StaticLinking.IsActive();
 
     /// <summary>Adapts the libraries to the host. Call once, before the process starts a thread or resolves a name or user.</summary>
     public static void Initialize()

@@ -4,9 +4,9 @@ namespace Consul.Fast.Net.Platform.Linux;
 
 /// <summary>
 /// Makes OpenSSL free the two record buffers of a connection while it is idle, which saves about 20 KiB. <c>SslStream</c> has no such
-/// option, but OpenSSL calls a registered function for each new context. Works with the host's OpenSSL 3, so not in the static binary.
+/// option, but OpenSSL calls a registered function for each new context. Needs OpenSSL 3.
 /// </summary>
-internal static unsafe class OpenSslBuffers
+internal static unsafe partial class OpenSslBuffers
 {
     /// <summary><c>SSL_MODE_RELEASE_BUFFERS</c>.</summary>
     public const int ReleaseMode = 0x10;
@@ -19,6 +19,9 @@ internal static unsafe class OpenSslBuffers
     /// <summary><c>CRYPTO_EX_INDEX_SSL_CTX</c>.</summary>
     private const int ContextClass = 1;
 
+    /// <summary>The static binary's own OpenSSL, which cannot be loaded. <c>nativeaot.props</c> binds its functions.</summary>
+    private const string LinkedLibrary = "linked-libssl";
+
     private static readonly Lazy<bool> s_isReleasing = new(Register);
 
     private static delegate* unmanaged<nint, int, nint, nint, nint> s_controlContext;
@@ -28,16 +31,24 @@ internal static unsafe class OpenSslBuffers
 
     private static bool Register()
     {
-        if (SystemLibraries.GetLinkedVersions() is not null || !NativeLibrary.TryLoad(Library, out nint library)) return false;
+        delegate* unmanaged<nint, nint, nint, int, nint, nint, void> onNewContext = &OnNewContext;
+        if (SystemLibraries.IsStatic) return RegisterLinked(ContextClass, 0, 0, onNewContext, 0, 0) >= 0;
+        if (!NativeLibrary.TryLoad(Library, out nint library)) return false;
         if (!NativeLibrary.TryGetExport(library, "SSL_CTX_ctrl", out nint control)
             || !NativeLibrary.TryGetExport(library, "CRYPTO_get_ex_new_index", out nint register)) return false;
         s_controlContext = (delegate* unmanaged<nint, int, nint, nint, nint>)control;
-        delegate* unmanaged<nint, nint, nint, int, nint, nint, void> onNewContext = &OnNewContext;
         return ((delegate* unmanaged<int, nint, nint, void*, nint, nint, int>)register)(ContextClass, 0, 0, onNewContext, 0, 0) >= 0;
     }
 
     /// <summary>Has the signature of <c>CRYPTO_EX_new</c>.</summary>
     [UnmanagedCallersOnly]
     private static void OnNewContext(nint context, nint item, nint items, int index, nint number, nint argument) =>
-        _ = s_controlContext(context, AddModeCommand, ReleaseMode, 0);
+        _ = SystemLibraries.IsStatic
+            ? ControlLinkedContext(context, AddModeCommand, ReleaseMode, 0) : s_controlContext(context, AddModeCommand, ReleaseMode, 0);
+
+    [LibraryImport(LinkedLibrary, EntryPoint = "linked_CRYPTO_get_ex_new_index")]
+    private static partial int RegisterLinked(int itemClass, nint number, nint argument, void* onNew, nint onCopy, nint onFree);
+
+    [LibraryImport(LinkedLibrary, EntryPoint = "linked_SSL_CTX_ctrl")]
+    private static partial nint ControlLinkedContext(nint context, int command, nint number, nint argument);
 }
