@@ -54,6 +54,21 @@ public sealed class WatchLimitTests
     }
 
     [Theory]
+    [InlineData(true, "", 9)]
+    [InlineData(true, "Upgrade: none\r\n", 6)]
+    [InlineData(false, "Upgrade: none\r\n", 9)]
+    public async Task Server_holds_fewer_watches_if_Kestrel_serves_them(bool isServer, string header, int expected)
+    {
+        var memory = new RequestMemory(MemoryBudget.Process, isServer ? static () => 0 : null);
+        await using HttpTestServer server = await StartAsync(new HttpOptions { MaxWatches = 9, Memory = memory });
+
+        Socket[] watches = await FillAsync(server, header, expected);
+
+        Assert.Equal(429, (await server.ExchangeAsync(Encode("?index=1", header))).Status);
+        foreach (Socket socket in watches) socket.Dispose();
+    }
+
+    [Theory]
     [InlineData("", true)]
     [InlineData("limits { http_max_conns_per_client = 0 }", false)]
     [InlineData("limits { http_max_conns_per_client = 50 }", false)]
@@ -79,20 +94,20 @@ public sealed class WatchLimitTests
         }
     }
 
-    private Task<HttpTestServer> StartAsync()
+    private Task<HttpTestServer> StartAsync(HttpOptions? options = null)
     {
         var read = new BlockingRead<CancellationToken, string>(WaitAsync, static (response, _, text) => response.ErrorAsync(text));
         return HttpTestServer.StartAsync(
             routes => routes.Add("/v1/watch", "GET", exchange => _change.Task.IsCompleted
                 ? default : read.ServeAsync(exchange, exchange.Aborted, isBlocking: true)),
-            new HttpOptions { MaxWatches = Limit });
+            options ?? new HttpOptions { MaxWatches = Limit });
     }
 
-    private async Task<Socket[]> FillAsync(HttpTestServer server, string header)
+    private async Task<Socket[]> FillAsync(HttpTestServer server, string header, int count = Limit)
     {
-        Socket[] sockets = await Task.WhenAll(Enumerable.Range(0, Limit).Select(_ => server.ConnectAsync()));
+        Socket[] sockets = await Task.WhenAll(Enumerable.Range(0, count).Select(_ => server.ConnectAsync()));
         foreach (Socket socket in sockets) await socket.SendAsync(Encode("?index=1", header));
-        await Until.True(() => Volatile.Read(ref _waiting) == Limit);
+        await Until.True(() => Volatile.Read(ref _waiting) == count);
         return sockets;
     }
 

@@ -49,11 +49,12 @@ internal sealed class ChartAgent(Agent agent, int httpsPort, int heapMiB)
         }
     }
 
-    /// <summary>A JIT build needs more memory than the containers are meant for.</summary>
+    /// <summary>The containers are meant neither for a JIT build, nor for the portable platform, which cannot trim the native heap.</summary>
     public void AssertFitsItsContainer()
     {
         long peakMiB = Volatile.Read(ref _peakKiB) >> 10, containerMiB = heapMiB * 4 / 3;
         Assert.NotEqual(0, peakMiB);
-        if (ProgramFile.IsPublished) Assert.True(peakMiB < containerMiB, $"{agent.Name} has used {peakMiB} of {containerMiB} MiB.");
+        if (!ProgramFile.IsPublished || ProgramFile.IsPortable) return;
+        Assert.True(peakMiB < containerMiB, $"{agent.Name} has used {peakMiB} of {containerMiB} MiB.");
     }
 }

@@ -83,6 +83,19 @@ internal sealed class ChartCluster : IDisposable
         }
     }
 
+    /// <summary>Adds the agents' logs to a failed connection, which does not say why an agent has stopped.</summary>
+    public async Task RunWithLogsAsync(Func<Task> load)
+    {
+        try
+        {
+            await load();
+        }
+        catch (HttpRequestException ex)
+        {
+            throw new InvalidOperationException(string.Join('\n', _all.Keys.Select(static agent => $"{agent.Name}:\n{agent.Output.Text}")), ex);
+        }
+    }
+
     public async Task<Agent> FindLeaderAsync() => await Cluster.LeaderAsync(Client, Servers) ?? throw new InvalidOperationException("No leader.");
 
     public async Task<Agent> FindFollowerAsync()

@@ -62,7 +62,7 @@ public sealed class ChartLimitTests : IDisposable
         random.Shuffle(steps);
         foreach (Func<Task> step in steps)
         {
-            await step();
+            await _cluster.RunWithLogsAsync(step);
             await _cluster.AssertNoAgentRanOutOfMemoryAsync();
         }
     }
@@ -210,10 +210,10 @@ public sealed class ChartLimitTests : IDisposable
         await _cluster.CatchUpAsync(server);
     }
 
-    /// <summary>Over HTTPS, more programs with client certificates connect than fit beside a full store.</summary>
+    /// <summary>More programs connect than fit beside a full store, unless the fast path serves them without TLS.</summary>
     private Task WatchServerAsync(Agent server, ApiProtocol protocol, Func<Task> meanwhile) => protocol switch
     {
-        ApiProtocol.Http => WatchAsync(server, protocol, 4000, servedMin: 4000, meanwhile),
+        ApiProtocol.Http => WatchAsync(server, protocol, 4000, servedMin: ProgramFile.IsPortable ? 3400 : 4000, meanwhile),
         _ => WatchAsync(server, protocol, 2500, servedMin: 900, meanwhile),
     };
 

@@ -1,11 +1,12 @@
 using System.Globalization;
+using System.Net.Http.Json;
 using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
 /// <summary>
-/// An HTTPS connection with a blocking query needs no more heap than <c>MemoryBudget</c> counts for it. Most of that memory is Kestrel's, so
-/// it changes with the runtime.
+/// A connection with a blocking query needs no more heap than <c>MemoryBudget</c> counts for it. Most of that memory is Kestrel's, so it
+/// changes with the runtime.
 /// </summary>
 public sealed class ConnectionFootprintTests(ITestOutputHelper output) : IDisposable
 {
@@ -26,8 +27,10 @@ public sealed class ConnectionFootprintTests(ITestOutputHelper output) : IDispos
 
         await AssertWithinAsync(follower, ApiProtocol.Http2, countedKiB: 45);
         await AssertWithinAsync(follower, ApiProtocol.Https, countedKiB: 19);
+        await AssertWithinAsync(follower, ApiProtocol.Http, countedKiB: 15);
         await AssertWithinAsync(client, ApiProtocol.Http2, countedKiB: 49);
         await AssertWithinAsync(client, ApiProtocol.Https, countedKiB: 29);
+        await AssertWithinAsync(client, ApiProtocol.Http, countedKiB: 20);
     }
 
     private static async Task<double> ReadMetricAsync(Agent agent, string name) =>
@@ -64,12 +67,19 @@ public sealed class ConnectionFootprintTests(ITestOutputHelper output) : IDispos
         Assert.InRange(usedKiB, 0, countedKiB);
 
         async Task WatchAsync(int total, Func<Task> meanwhile) => Assert.All(
-            await _cluster.RunProgramsAsync(agent, protocol, Connections, program => program.Get($"{Flag}&index={index}&wait=10m"), async () =>
+            await _cluster.RunProgramsAsync(agent, protocol, Connections, QueryAsync, async () =>
             {
                 await Until.True(async () => await CountQueriesAsync() >= earlier + total, "the blocking queries");
                 await meanwhile();
             }),
             static response => response.Expect(200));
+
+        async Task<AgentResponse> QueryAsync(Api program)
+        {
+            // A chunked body passes an HTTP/1 connection to Kestrel, which needs more memory than the fast path.
+            if (protocol != ApiProtocol.Http2) (await program.Send(HttpMethod.Get, "/v1/status/leader", JsonContent.Create(0))).Expect(200);
+            return await program.Get($"{Flag}&index={index}&wait=10m");
+        }
     }
 
     private async Task<double> CountQueriesAsync() =>

@@ -18,6 +18,9 @@ internal sealed record MemoryBudget(long LimitBytes)
     /// <summary>The fraction of the limit from which a server may not survive a large request. The GC needs some of the rest.</summary>
     public const double NearlyFull = 0.7;
 
+    /// <summary>What a server's watch needs in addition if Kestrel serves its unencrypted HTTP/1 connection.</summary>
+    public const int KestrelWatchBytes = 5 << 10;
+
     /// <summary>A server's memory for a blocking query or a stream, with its connection.</summary>
     private const int ServerWatchBytes = 10 << 10;
 
@@ -73,6 +76,9 @@ internal sealed record MemoryBudget(long LimitBytes)
 
     /// <summary>The use of <see cref="TlsConnectionBytes"/> up to which connections get buffers for large TLS records.</summary>
     public long TlsLargeRecordBytes => Math.Max(Share(32), (LimitBytes - (256 * MiB)) / 4);
+
+    /// <summary>OpenSSL's memory of closed connections, above which the next connection returns it to the OS.</summary>
+    public long FreedTlsBytes => Share(32);
 
     public long AgentCacheBytes => Share(8, max: 64 * MiB);
 

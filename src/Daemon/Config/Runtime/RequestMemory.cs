@@ -15,6 +15,7 @@ internal sealed class RequestMemory
     private readonly Func<long>? _getKvStoreBytes;
     private readonly int _watchBytes;
     private long _watches;
+    private long _watchExtraBytes;
     private long _connections;
     private long _connectionBytes;
 
@@ -54,22 +55,27 @@ internal sealed class RequestMemory
 
     private long LimitBytes => Budget.GetConnectionBytes(KvStoreBytes);
 
-    private long UsedBytes =>
-        Volatile.Read(ref _connectionBytes) + (_watchBytes * Math.Max(Volatile.Read(ref _watches), Volatile.Read(ref _connections)));
+    private long UsedBytes => Volatile.Read(ref _connectionBytes) + Volatile.Read(ref _watchExtraBytes)
+        + (_watchBytes * Math.Max(Volatile.Read(ref _watches), Volatile.Read(ref _connections)));
 
     /// <summary>Counts a watch, and returns whether it fits. The caller must remove it in either case.</summary>
     /// <param name="watchesMax"><see cref="long.MaxValue"/> if every watch fits.</param>
-    public bool AddWatch(long watchesMax)
+    /// <param name="extraBytes">Its memory beyond that of an ordinary watch.</param>
+    public bool AddWatch(long watchesMax, int extraBytes = 0)
     {
-        long watches = Interlocked.Increment(ref _watches);
+        long watches = Interlocked.Increment(ref _watches), allExtraBytes = Interlocked.Add(ref _watchExtraBytes, extraBytes);
         if (watchesMax == long.MaxValue) return true;
-        if (watches > watchesMax) return false;
+        if (watches + (allExtraBytes / _watchBytes) > watchesMax) return false;
         // The KV store alone does not reduce the share of the watches, but no watch may cause connections to be closed.
         return watches <= Volatile.Read(ref _connections) || UsedBytes <= LimitBytes
             || (!MayBecomeOverdrawn && UsedBytes <= Budget.WatchesBytes);
     }
 
-    public void RemoveWatch() => Interlocked.Decrement(ref _watches);
+    public void RemoveWatch(int extraBytes = 0)
+    {
+        Interlocked.Decrement(ref _watches);
+        Interlocked.Add(ref _watchExtraBytes, -extraBytes);
+    }
 
     /// <summary>Counts a connection if it fits.</summary>
     /// <param name="heapBytes">Its memory without a watch.</param>

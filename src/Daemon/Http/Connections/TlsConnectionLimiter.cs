@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Net;
+using Consul.Fast.Net.Platform;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Http;
@@ -42,6 +43,7 @@ internal sealed class TlsConnectionLimiter(HttpApplication application, ILogger 
     private readonly Lock _gate = new();
     private readonly HashSet<Permit> _lasting = [];
     private long _tlsBytes;
+    private long _freedTlsBytes;
     private bool _isChecking;
 
     /// <summary>Waits for a slot. Returns null if HTTPS connections are not limited.</summary>
@@ -50,6 +52,18 @@ internal sealed class TlsConnectionLimiter(HttpApplication application, ILogger 
         if (!application.Options.LimitsTlsConnections) return null;
         await _slots.WaitAsync(cancellation);
         return new Permit(this, connection);
+    }
+
+    /// <summary>Only the threads of the same <c>malloc</c> arena reuse freed memory, so new connections would add theirs to it.</summary>
+    private void TrimFreedMemory()
+    {
+        lock (_gate)
+        {
+            if (_freedTlsBytes < _memory.Budget.FreedTlsBytes) return;
+            _freedTlsBytes = 0;
+        }
+
+        CurrentPlatform.Processes.TrimNativeHeap();
     }
 
     private async Task CheckWhileNeededAsync()
@@ -105,6 +119,7 @@ internal sealed class TlsConnectionLimiter(HttpApplication application, ILogger 
         /// <summary>Lets the connection stay open, if there is memory for it.</summary>
         public void NoteHandshake(bool isHttp2, bool hasCertificate)
         {
+            limiter.TrimFreedMemory();
             int heapBytes = MemoryBudget.GetHttpsConnectionBytes(limiter._memory.IsServer, isHttp2);
             if (TryCount(heapBytes, TlsBytes + (hasCertificate ? CertificateBytes : 0))) limiter._slots.Release();
             else if (limiter._shortageLog.ShouldLog()) HttpLog.TooManyTlsConnections(limiter._logger, limiter._lasting.Count);
@@ -138,6 +153,7 @@ internal sealed class TlsConnectionLimiter(HttpApplication application, ILogger 
                 if (!limiter._lasting.Remove(this)) return connection;
                 limiter._memory.RemoveConnection(_heapBytes);
                 limiter._tlsBytes -= _tlsBytes;
+                limiter._freedTlsBytes += _tlsBytes;
                 return connection;
             }
         }

@@ -30,8 +30,8 @@ internal sealed class WatchLimiter(RequestMemory memory, ILogger logger, IMetric
     /// <summary>Counts a watch until its permit is released, or returns false if it or its connection does not fit the memory.</summary>
     public bool TryEnter(HttpExchange exchange, out Permit permit)
     {
-        permit = new Permit(EnterGroup(exchange));
-        bool fits = memory.AddWatch(exchange.Options.MaxWatches);
+        permit = new Permit(EnterGroup(exchange), exchange.WatchExtraBytes);
+        bool fits = memory.AddWatch(exchange.Options.MaxWatches, exchange.WatchExtraBytes);
         if (fits && !exchange.HasTemporaryConnection) return true;
         permit.Release();
         metrics.IncrCounter(LoadMetrics.WatchesRejected);
@@ -80,14 +80,14 @@ internal sealed class WatchLimiter(RequestMemory memory, ILogger logger, IMetric
     }
 
     /// <summary>One watch's part of the limit; the default value holds nothing. Only one copy may be released.</summary>
-    internal struct Permit(Group group)
+    internal struct Permit(Group group, int extraBytes)
     {
         public readonly bool IsHeld => group is not null;
 
         public void Release()
         {
             if (!IsHeld) return;
-            group.Memory.RemoveWatch();
+            group.Memory.RemoveWatch(extraBytes);
             group.Add(-1);
             this = default;
         }

@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Config.Runtime;
 using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http;
@@ -16,6 +17,9 @@ internal sealed partial class HttpExchange
     internal bool IsBlockingQuery => _query.Count > 0 && (_query.Has("index") || _query.Has("hash")) && HttpMethods.IsGet(Method);
 
     internal bool HasTemporaryConnection => _https is { IsTemporary: true };
+
+    /// <summary>The sizes of an HTTPS connection, and of a client agent's watch, already include Kestrel's memory.</summary>
+    internal int WatchExtraBytes => _http1 is not null && _https is null && _options.Memory.IsServer ? MemoryBudget.KestrelWatchBytes : 0;
 
     /// <summary>
     /// The most that this response may pass to its connection in one step. Kestrel sends HTTP/2 frames from queued work items, so all the

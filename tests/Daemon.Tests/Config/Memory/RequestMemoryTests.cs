@@ -46,6 +46,19 @@ public sealed class RequestMemoryTests
     }
 
     [Fact]
+    public void Larger_watches_have_the_same_share()
+    {
+        _storeBytes = s_budget.KvStoreBytes;
+        int watches = 0;
+
+        while (_memory.AddWatch(s_watchesMax, MemoryBudget.KestrelWatchBytes)) watches++;
+
+        Assert.Equal((3413, 13), (watches, _memory.Replies.BytesMax / MiB));
+        for (int i = 0; i <= watches; i++) _memory.RemoveWatch(MemoryBudget.KestrelWatchBytes);
+        Assert.Equal(s_budget.GetTransferBytes(_storeBytes), _memory.TransferBytes);
+    }
+
+    [Fact]
     public void Every_connection_can_hold_a_watch_when_the_memory_is_full()
     {
         int connections = FillWithConnections();
