@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Net.Http.Json;
 using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
