@@ -41,8 +41,7 @@ internal sealed class LoopbackServer : IAsyncDisposable
         Kill();
         await _port.DisposeAsync();
         await Until.True(() => UnderTest.Blocks.Outstanding == 0, "all blocks go back");
-        Assert.Equal(0, UnderTest.Server.Sessions);
-        Assert.Equal(0, UnderTest.Server.Channels);
+        await Until.True(() => UnderTest.Server is { Sessions: 0, Channels: 0 }, "all sessions and streams close");
     }
 
     private sealed class Handlers(RpcServer server) : IProtocolHandlers
