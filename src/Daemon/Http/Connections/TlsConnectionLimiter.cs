@@ -143,6 +143,8 @@ internal sealed class TlsConnectionLimiter(HttpApplication application, ILogger 
         {
             if (IsTemporary) limiter._slots.Release();
             else Uncount();
+            // An evicted connection is uncounted before its memory is freed.
+            lock (limiter._gate) limiter._freedTlsBytes += _tlsBytes;
         }
 
         /// <summary>Returns the connection's memory, unless that has happened already.</summary>
@@ -153,7 +155,6 @@ internal sealed class TlsConnectionLimiter(HttpApplication application, ILogger 
                 if (!limiter._lasting.Remove(this)) return connection;
                 limiter._memory.RemoveConnection(_heapBytes);
                 limiter._tlsBytes -= _tlsBytes;
-                limiter._freedTlsBytes += _tlsBytes;
                 return connection;
             }
         }
