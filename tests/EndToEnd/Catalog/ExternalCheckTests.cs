@@ -72,6 +72,7 @@ public sealed class ExternalCheckTests : IDisposable
         ];
         foreach ((string node, string check, string error) in cases)
             Assert.Contains(error, (await agent.Run("services", "register", $"-node={node}", await WriteServiceAsync(agent, check))).Error);
+        Assert.Contains("requires -node", (await agent.Run("services", "register", "-node-meta=zone=dmz", "-name=postgres")).Error);
         Assert.Contains("needs an address", (await agent.Run("services", "register", "-node=db", "-name=postgres")).Error);
         Assert.Empty((await agent.Api.Get("/v1/catalog/nodes?filter=Node==db")).Expect(200).Json.EnumerateArray());
 

@@ -33,7 +33,8 @@ internal sealed class ServicesRegisterCommand : ClientCommand
         _name = Flags.String("name", "The name by which clients find the service. Required without files.");
         _node = Flags.String("node", "Registers the instances in the catalog, on this node without an agent. A new node is created.");
         _nodeMeta = Flags.Map("node-meta",
-            "With -node, stores this `key=value` with the node. Repeat it for several pairs. A new node defaults to external-node=true.");
+            "With -node, stores this `key=value` with the node. Repeat it for several pairs. Only without this flag does a new node "
+            + "get external-node=true, by which external checks select nodes by default.");
         _port = Flags.Int("port", "The port on which the instance listens.");
         _socket = Flags.String("socket", "The Unix socket on which the instance listens, instead of an address and port.");
         _taggedAddresses = Flags.Map("tagged-address",
@@ -66,7 +67,8 @@ internal sealed class ServicesRegisterCommand : ClientCommand
             return context.Fail($"Invalid Tagged Address: {error}");
         }
 
-        if (_node.Value.Length == 0 && (_node.IsSet || _nodeMeta.IsSet)) return context.Fail("-node must name a node without an agent.");
+        if (_node is { IsSet: true, Value: "" }) return context.Fail("-node must name a node without an agent.");
+        if (_nodeMeta.IsSet && !_node.IsSet) return context.Fail("-node-meta requires -node.");
         bool flags = _name.Value.Length > 0;
         string[] specified = [.. Flags.All
             .Where(static flag => flag is { IsSet: true, Shared: false, Name: not ("namespace" or "name" or "node" or "node-meta") })
