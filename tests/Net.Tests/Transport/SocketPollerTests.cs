@@ -16,11 +16,10 @@ public sealed class SocketPollerTests : IAsyncLifetime, IDisposable
         _polled = _poller.Add(_near.Socket);
     }
 
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync()
     {
         Dispose();
-        // A test can end on the poller's thread, where xunit would then start the next one.
-        await Task.Yield();
+        return default;
     }
 
     public void Dispose()
@@ -50,7 +49,8 @@ public sealed class SocketPollerTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task Posted_work_runs_on_the_poller_and_is_not_lost_on_dispose()
     {
-        Assert.Null(SocketPoller.Current);
+        // xunit may start this test on the thread where the previous one ended, which can be another poller's.
+        Assert.Null(await Task.Run(static () => SocketPoller.Current));
         for (int i = 0; i < 100; i++) Assert.Same(_poller, await Post().WaitAsync(Until.Deadline));
         Task<SocketPoller?>[] last = [.. Enumerable.Range(0, 100).Select(_ => Post())];
         _poller.Dispose();
