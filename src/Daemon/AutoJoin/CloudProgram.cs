@@ -67,6 +67,8 @@ internal sealed class CloudProgram(string name, ProcessLaunch launch, IReadOnlyL
         }
         catch
         {
+            // A cancellation ends the reads before it reaches the registered kill, and a reaped process's group cannot be killed.
+            process.Kill();
             await stop.CancelAsync().ConfigureAwait(false);
             await errorsRead.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await process.ReapAsync().ConfigureAwait(false);
