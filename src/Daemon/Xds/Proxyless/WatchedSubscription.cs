@@ -18,9 +18,12 @@ internal sealed class WatchedSubscription(ResourceType type, MeshWatcher watcher
 
     private readonly Dictionary<string, MeshWatch<ProxylessResource>> _watches = [];
 
-    /// <summary>The watched names that were denied when they were requested.</summary>
+    /// <summary>The watched names that have been denied since they were requested.</summary>
     private readonly HashSet<string> _denied = [];
     private (ICollection<string>? Names, string? Permissions) _admitted;
+
+    /// <summary>The resource for a name without a watch.</summary>
+    private ProxylessResource? _unwatched;
 
     public ResourceType Type => type;
 
@@ -58,7 +61,7 @@ internal sealed class WatchedSubscription(ResourceType type, MeshWatcher watcher
 
     /// <summary>Returns the current resource for a requested name, or null if it is not loaded.</summary>
     public ProxylessResource? Read(string name) =>
-        _watches.TryGetValue(name, out MeshWatch<ProxylessResource>? watch) ? watch.Value : ProxylessResource.Denied;
+        _watches.TryGetValue(name, out MeshWatch<ProxylessResource>? watch) ? watch.Value : _unwatched;
 
     public void Dispose()
     {
@@ -68,18 +71,22 @@ internal sealed class WatchedSubscription(ResourceType type, MeshWatcher watcher
     private void Admit(string token, ResolvedToken caller)
     {
         _admitted = (State.Names, caller.PermissionsVersion);
-        _denied.RemoveWhere(name => !State.Names.Contains(name));
+
+        // An agent that has just started may not have reached a server yet. Its clients must keep their endpoints meanwhile.
+        _unwatched = caller.IsFromDownPolicy ? null : ProxylessResource.Denied;
+        _denied.RemoveWhere(name => !State.Names.Contains(name) || MayRead(caller, name));
         foreach (string name in State.Names.Where(name => !_watches.ContainsKey(name)))
         {
-            var query = new ProxylessQuery(type, name);
-            if (query.ParseListener(watcher.Agent) is not { } listener
-                || !caller.Authorizer.MayRead(AccessResource.Service, listener.Service))
+            if (!MayRead(caller, name))
             {
                 if (_denied.Count == DeniedWatchesMax) continue;
                 _denied.Add(name);
             }
 
-            _watches[name] = watcher.Watch(query, token, changed);
+            _watches[name] = watcher.Watch(new ProxylessQuery(type, name), token, changed);
         }
     }
+
+    private bool MayRead(ResolvedToken caller, string name) => new ProxylessQuery(type, name).ParseListener(watcher.Agent) is { } listener
+        && caller.Authorizer.MayRead(AccessResource.Service, listener.Service);
 }

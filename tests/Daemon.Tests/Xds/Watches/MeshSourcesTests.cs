@@ -78,6 +78,20 @@ public sealed class MeshSourcesTests(MeshSourcesTests.Cluster cluster) : IClassF
         Assert.Contains(routes.State.TakeResponse(routes.Read)!.Resources, static resource => resource.Name == "db");
     }
 
+    [Fact]
+    public async Task The_down_policy_does_not_empty_the_assignments_of_a_proxyless_client()
+    {
+        string[] names = [.. Enumerable.Range(0, 20).Select(static number => $"{new ClusterName($"db:{number + 1}", "db.default.dc1", 0)}")];
+        var down = new ResolvedToken { Authorizer = Authorizer.DenyAll, PermissionsVersion = "down", IsFromDownPolicy = true };
+        using var assignments = new WatchedSubscription(ResourceType.Endpoints, Server.Mesh, static () => { });
+        Assert.True(assignments.State.TryReplaceNames(names, hasVersion: true));
+        assignments.UpdateWatches(WatchedAgent.Management, down);
+        Assert.All(names.Skip(WatchedSubscription.DeniedWatchesMax), name => Assert.Null(assignments.Read(name)));
+
+        assignments.UpdateWatches(WatchedAgent.Management, ResolvedToken.Unchecked);
+        await Until.True(() => names.All(name => assignments.Read(name) is { IsEmpty: false }));
+    }
+
     [Theory]
     [InlineData("server")]
     [InlineData("client")]
