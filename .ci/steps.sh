@@ -2,12 +2,15 @@
 
 passed=0
 failed=0
-# The message and the top of the stack trace of each failed test. They are repeated at the end, where a truncated log still has them.
-failures=
 background_job=
 background_folder=
 # The cost of each step, and the TRX files of each suite.
 readonly results=$PWD/artifacts/results/$(date -u +%Y%m%dT%H%M%S)
+
+# Appends the input to the failures that are repeated at the end, where a truncated log still has them.
+note_failure() {
+    cut -c 1-300 >>"$results/failures.txt"
+}
 
 # Prints the CPU seconds that the whole machine has used since it started.
 read_machine_cpu() {
@@ -29,6 +32,7 @@ run_timed() {
         echo "--- $title: ok, $((SECONDS - begin)) s"
     else
         echo "--- $title: FAILED, $((SECONDS - begin)) s"
+        note_failure <<<"step: $title"
         return 1
     fi
 }
@@ -81,16 +85,16 @@ run_tests() {
     status=${PIPESTATUS[0]}
     counts=$(sed -nE 's/^(Passed|Failed|Skipped)! +- Failed: +([0-9]+), Passed: +([0-9]+), Skipped: +([0-9]+),.*/\2 \3 \4/p' "$log" \
         | awk '{ failed += $1; passed += $2; skipped += $3; runs++ } END { print failed + 0, passed + 0, runs + 0, skipped + 0 }')
-    grep -qE '^  Failed ' "$log" && failures+=$'\n'$(grep -E -A 40 '^  Failed ' "$log" | cut -c 1-300)
-    rm -f "$log"
     set -- $counts
     failed=$((failed + $1))
     passed=$((passed + $2))
-    [ "$status" -eq 0 ] || [ "$1" -gt 0 ] || failed=$((failed + 1))
-    if [ "$3" -lt "$expected" ]; then
-        echo "--- only $3 of $expected test runs gave a result"
+    grep -E -A 40 '^  Failed ' "$log" | note_failure
+    if { [ "$status" -ne 0 ] && [ "$1" -eq 0 ]; } || [ "$3" -lt "$expected" ]; then
+        note_failure <<<"suite $suite: exit code $status after $((SECONDS - begin)) s; $3 of $expected test runs gave a result"
+        grep -E 'Abort|Long Running Test' "$log" | tail -n 10 | note_failure
         failed=$((failed + 1))
     fi
+    rm -f "$log"
     echo "--- $2 passed, $1 failed, $4 skipped, $((SECONDS - begin)) s"
 }
 
@@ -98,7 +102,7 @@ run_tests() {
 finish() {
     await_background
     .ci/report "$results" $(($(read_machine_cpu) - initial_machine_cpu)) $SECONDS "$@" || failed=$((failed + 1))
-    [ -z "$failures" ] || printf '=== failed tests%s\n' "$failures"
+    [ ! -s "$results/failures.txt" ] || { echo "=== failures" && cat "$results/failures.txt"; }
     echo "total: $SECONDS s"
     echo "$passed passed, $failed failed"
     [ "$failed" -eq 0 ]
