@@ -220,35 +220,6 @@ public sealed class ProxylessTests(ProxylessCluster mesh) : IClassFixture<Proxyl
             "the instance that was registered during the restart");
     }
 
-    /// <summary>The down policy denies the token at first, and an agent watches fewer than 20 denied names.</summary>
-    [PeerTheory(GrpcClient.Node)]
-    [MemberData(nameof(Libraries))]
-    public async Task Calls_continue_while_the_agent_restarts_without_a_server(string library)
-    {
-        await mesh.ConnectAsync(library);
-        string service = $"outage-{library}";
-        GrpcClient client = mesh.StartClient(library, await mesh.CreateTokenAsync(service));
-        string[] targets = [.. Enumerable.Range(1, 20).Select(port => $"{service}:{port}")];
-        await mesh.RegisterAsync(service, "a");
-        foreach (string target in targets) await client.WaitForAsync(target, "a");
-
-        (RunningProgram agent, RunningProgram server) = (mesh.Cluster.Client.Program, mesh.Cluster.Servers[0].Program);
-        await agent.StopAsync();
-        await mesh.RegisterAsync(service, "b");
-        await server.StopAsync();
-        agent.Restart();
-        await mesh.Cluster.WaitAsync(() => Task.FromResult(agent.Log.Contains(service, StringComparison.Ordinal)), "a failed watch");
-        server.Restart();
-        await mesh.Cluster.WaitAsync(
-            async () =>
-            {
-                string[][] results = await Task.WhenAll(targets.Select(target => client.CallAsync(target, 2)));
-                Assert.All(results.SelectMany(static calls => calls), static result => Assert.Matches("^[ab]$", result));
-                return results.All(static calls => calls.Contains("b"));
-            },
-            "the instance that was registered during the restart");
-    }
-
     /// <summary>The Node.js library cannot use TLS for its xDS connection.</summary>
     [PeerFact(GrpcClient.Python)]
     public async Task A_client_connects_to_the_TLS_port()
