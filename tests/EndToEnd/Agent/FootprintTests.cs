@@ -6,9 +6,6 @@ namespace Consul.Fast.EndToEnd.Tests;
 /// <summary>Guards the private memory of a client agent, which every host pays for.</summary>
 public sealed class FootprintTests
 {
-    /// <summary>The garbage that may accumulate while a loaded machine delays the test: the gen0 budget.</summary>
-    private const double GarbageMiB = 4;
-
     [NativeFact]
     public async Task Idle_client_has_little_anonymous_memory()
     {
@@ -19,7 +16,7 @@ public sealed class FootprintTests
             Flags = ["-node=c1", $"-data-dir={Leftovers.NewFolder("client")}", "-bind=127.0.0.1", $"-retry-join={server.LanAddress}"],
         });
 
-        Assert.InRange(ReadAnonymousMiB(client.ProcessId), 0, 6 + GarbageMiB);
+        await AssertSettlesAsync(client.ProcessId, limitMiB: 7);
     }
 
     [NativeFact]
@@ -32,8 +29,17 @@ public sealed class FootprintTests
         cluster.Deploy("c1");
         await cluster.WaitAsync(() => cluster.GetLog("c1").Contains("Synced node info", StringComparison.Ordinal), "the registration");
 
-        Assert.InRange(ReadAnonymousMiB(cluster.GetProcessId("c1")), 0, 8 + GarbageMiB);
+        await AssertSettlesAsync(cluster.GetProcessId("c1"), limitMiB: 9);
     }
+
+    /// <summary>
+    /// Startup leaves up to 5 MiB of garbage, which the agent trims after one second. If a loaded machine delays the startup beyond that,
+    /// the next trim follows within a minute.
+    /// </summary>
+    private static Task AssertSettlesAsync(int processId, int limitMiB) => Until.True(
+        () => ReadAnonymousMiB(processId) <= limitMiB,
+        () => $"at most {limitMiB} MiB, but the agent has {ReadAnonymousMiB(processId):F1} MiB",
+        TimeSpan.FromMinutes(2));
 
     /// <summary>Omits transparent huge pages, with which some hosts round each stack and heap up to 2 MiB.</summary>
     private static double ReadAnonymousMiB(int processId)
