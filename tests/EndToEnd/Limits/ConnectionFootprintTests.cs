@@ -12,6 +12,9 @@ public sealed class ConnectionFootprintTests(ITestOutputHelper output) : IDispos
     private const string Token = ChartCluster.Token;
     private const int Connections = 200;
 
+    /// <summary>The agent's pools keep a varying number of free buffers, which moves a measurement by about half of this.</summary>
+    private const double NoiseKiB = 256;
+
     private readonly ChartCluster _cluster = new();
 
     public void Dispose() => _cluster.Dispose();
@@ -63,7 +66,7 @@ public sealed class ConnectionFootprintTests(ITestOutputHelper output) : IDispos
 
         double usedKiB = (after - before) / Connections / 1024;
         output.WriteLine($"{agent.Name}, {protocol}: {usedKiB:F1} KiB");
-        Assert.InRange(usedKiB, 0, countedKiB);
+        Assert.InRange(usedKiB, 0, countedKiB + (NoiseKiB / Connections));
 
         async Task WatchAsync(int total, Func<Task> meanwhile) => Assert.All(
             await _cluster.RunProgramsAsync(agent, protocol, Connections, QueryAsync, async () =>
