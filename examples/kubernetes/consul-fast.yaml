@@ -99,7 +99,7 @@ spec:
                 matchLabels: { app: consul-fast }
       containers:
         - name: consul-fast
-          image: consul-fast:0.6.0
+          image: consul-fast:0.7.0
           args:
             - agent
             - -config-file=/etc/consul.d/server.hcl

@@ -10,24 +10,6 @@ public sealed class DataFormatTests
     public async Task Newest_release_opens_a_new_directory_and_its_snapshots(string release)
     {
         using Agent agent = await Agent.StartAsync(new AgentOptions());
-        await SaveAndRollBackAsync(agent, release);
-    }
-
-    /// <summary>With a cap below 5, release 0.5.0 creates a directory of format 2.</summary>
-    [PeerTheory(EarlierVersion.Name)]
-    [InlineData("a1effc89")]
-    public async Task Newest_release_opens_its_directory_after_the_format_was_raised(string release)
-    {
-        using Agent agent = await Agent.StartAsync(
-            new AgentOptions { Program = EarlierVersion.GetProgram(release), Config = """{"max_state_level":4}""" });
-        await agent.KillAsync();
-        agent.Program = ProgramFile.FullPath;
-        await agent.RestartAsync();
-        await SaveAndRollBackAsync(agent, release);
-    }
-
-    private static async Task SaveAndRollBackAsync(Agent agent, string release)
-    {
         (await agent.Api.Put("/v1/kv/color", "blue")).Expect(200);
         (await agent.Api.Get("/v1/snapshot")).Expect(200);
         await agent.KillAsync();

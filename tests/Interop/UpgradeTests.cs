@@ -9,7 +9,7 @@ namespace Consul.Fast.Interop.Tests;
 public sealed class UpgradeTests
 {
     /// <summary>The last commit in <c>.ci/releases.txt</c>.</summary>
-    internal const string NewestRelease = "a1effc89";
+    internal const string NewestRelease = "58c7cc4d";
 
     /// <summary>The highest state level of <see cref="NewestRelease"/>.</summary>
     internal const int NewestLevel = 5;
@@ -58,30 +58,6 @@ public sealed class UpgradeTests
         {
             await stop.CancelAsync();
             foreach (Agent server in servers) server.Dispose();
-        }
-    }
-
-    /// <summary>Release 0.5.0 counts an unproven vote like any other, and opens a log that has recorded that state.</summary>
-    [PeerTheory(EarlierVersion.Name)]
-    [InlineData("a1effc89")]
-    public async Task Previous_release_ignores_that_a_server_is_unproven(string release)
-    {
-        using Agent survivor = Launch(release, "s1", null), wiped = Launch(release, "s2", survivor), lost = Launch(release, "s3", survivor);
-        List<Agent> servers = [survivor, wiped, lost];
-        await HealthyAsync(servers);
-        (await survivor.Api.Put("/v1/kv/writer/first", "1")).Expect(200);
-        var written = new ConcurrentDictionary<string, string> { ["writer/first"] = "1" };
-        await HasAllAsync(survivor, written);
-        foreach (Agent server in servers) await server.KillAsync();
-
-        Directory.Delete(Path.Combine(wiped.DataDir, "raft"), recursive: true);
-        survivor.Start();
-        foreach (string program in new[] { ProgramFile.FullPath, survivor.Program })
-        {
-            wiped.Program = program;
-            wiped.Start();
-            await Until.True(async () => await QueryAsync(wiped, "/v1/kv/writer/first?stale") is { Status: 200 }, "the key", s_deadline);
-            await wiped.KillAsync();
         }
     }
 

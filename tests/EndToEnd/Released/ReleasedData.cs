@@ -31,8 +31,12 @@ internal sealed class ReleasedData
     }
 
     /// <summary>The management token; empty if the archive has no ACLs.</summary>
-    public string Token => File.Exists(GetPath(TokenFile)) ? File.ReadAllText(GetPath(TokenFile)).Trim()
-        : File.Exists(GetPath("config.json")) ? (string)Read("config.json")["acl"]!["tokens"]!["master"]! : "";
+    public string Token
+    {
+        get => field ?? (File.Exists(GetPath(TokenFile)) ? File.ReadAllText(GetPath(TokenFile)).Trim()
+            : File.Exists(GetPath("config.json")) ? (string)Read("config.json")["acl"]!["tokens"]!["master"]! : "");
+        set;
+    }
 
     public string GetPath(string name) => Path.Combine(_folder, name);
 

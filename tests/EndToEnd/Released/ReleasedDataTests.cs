@@ -15,6 +15,7 @@ public sealed class ReleasedDataTests
         "76ed4ae1/level0", "76ed4ae1/level1", "76ed4ae1/level2", "76ed4ae1/level3", "76ed4ae1/level4", ReleasedData.Level5,
         "caab3c41/level0", "caab3c41/level1", "caab3c41/level2", "caab3c41/level3", "caab3c41/level4", "caab3c41",
         "a1effc89/level0", "a1effc89/level1", "a1effc89/level2", "a1effc89/level3", "a1effc89/level4", "a1effc89",
+        "58c7cc4d/level0", "58c7cc4d/level1", "58c7cc4d/level2", "58c7cc4d/level3", "58c7cc4d/level4", "58c7cc4d",
     ];
 
     public static TheoryData<string> WithAcls => [.. s_withAcls];

@@ -14,6 +14,7 @@ public sealed class ReleasedHostTests
     [InlineData("76ed4ae1")]
     [InlineData("caab3c41")]
     [InlineData("a1effc89")]
+    [InlineData("58c7cc4d")]
     public async Task Client_restores_its_check_results_and_finds_its_last_server(string archive)
     {
         using IDisposable claim = await StoredAddresses.ClaimAsync("restart");
@@ -37,6 +38,7 @@ public sealed class ReleasedHostTests
     [InlineData("76ed4ae1")]
     [InlineData("caab3c41")]
     [InlineData("a1effc89")]
+    [InlineData("58c7cc4d")]
     public async Task Client_that_stopped_for_a_restart_rejoins_without_leaving(string archive)
     {
         using IDisposable claim = await StoredAddresses.ClaimAsync("deferred");
@@ -62,6 +64,7 @@ public sealed class ReleasedHostTests
     [InlineData("76ed4ae1", true)]
     [InlineData("caab3c41", true)]
     [InlineData("a1effc89", true)]
+    [InlineData("58c7cc4d", true)]
     public async Task Cluster_from_init_runs_with_its_rotated_credentials_and_can_be_changed(string archive, bool hasStaleDns)
     {
         using IDisposable claim = await StoredAddresses.ClaimAsync("init");

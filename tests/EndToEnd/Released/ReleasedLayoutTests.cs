@@ -16,6 +16,8 @@ public sealed class ReleasedLayoutTests
     [InlineData("caab3c41", "pages", 1)]
     [InlineData("a1effc89", "both", 2)]
     [InlineData("a1effc89", "pages", 1)]
+    [InlineData("58c7cc4d", "both", 2)]
+    [InlineData("58c7cc4d", "pages", 1)]
     public async Task Every_snapshot_is_readable_and_the_server_has_all_keys(string archive, string server, int snapshotCount)
     {
         var data = new ReleasedData($"{archive}/layouts");
@@ -35,6 +37,7 @@ public sealed class ReleasedLayoutTests
     [InlineData("76ed4ae1")]
     [InlineData("caab3c41")]
     [InlineData("a1effc89")]
+    [InlineData("58c7cc4d")]
     public async Task Server_has_all_keys_without_its_newer_snapshot(string archive)
     {
         var data = new ReleasedData($"{archive}/layouts");

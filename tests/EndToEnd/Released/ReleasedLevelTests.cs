@@ -58,6 +58,8 @@ public sealed class ReleasedLevelTests
     [InlineData("caab3c41")]
     [InlineData("a1effc89/level1")]
     [InlineData("a1effc89")]
+    [InlineData("58c7cc4d/level1")]
+    [InlineData("58c7cc4d")]
     public async Task Level_1_state_still_works(string release)
     {
         var data = new ReleasedData(release);
@@ -93,6 +95,9 @@ public sealed class ReleasedLevelTests
     [InlineData("a1effc89/level2", "data", 2)]
     [InlineData("a1effc89", "data", 5)]
     [InlineData("a1effc89", "snapshot", 4)]
+    [InlineData("58c7cc4d/level2", "data", 2)]
+    [InlineData("58c7cc4d", "data", 5)]
+    [InlineData("58c7cc4d", "snapshot", 4)]
     public async Task Level_2_state_still_works(string release, string source, int level)
     {
         var data = new ReleasedData(release);
@@ -133,6 +138,10 @@ public sealed class ReleasedLevelTests
     [InlineData("a1effc89/level4", "data")]
     [InlineData("a1effc89", "data")]
     [InlineData("a1effc89", "snapshot")]
+    [InlineData("58c7cc4d/level3", "data")]
+    [InlineData("58c7cc4d/level4", "data")]
+    [InlineData("58c7cc4d", "data")]
+    [InlineData("58c7cc4d", "snapshot")]
     public async Task State_of_levels_3_and_4_still_works(string release, string source)
     {
         var data = new ReleasedData(release);
@@ -198,6 +207,7 @@ public sealed class ReleasedLevelTests
     [InlineData("76ed4ae1/replication")]
     [InlineData("caab3c41/replication")]
     [InlineData("a1effc89/replication")]
+    [InlineData("58c7cc4d/replication")]
     public async Task Replication_continues_from_its_stored_position(string release)
     {
         var data = new ReleasedData(release);

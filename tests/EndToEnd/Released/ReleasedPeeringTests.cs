@@ -19,6 +19,8 @@ public sealed class ReleasedPeeringTests
     [InlineData("caab3c41/peering/west")]
     [InlineData("a1effc89/peering/east")]
     [InlineData("a1effc89/peering/west")]
+    [InlineData("58c7cc4d/peering/east")]
+    [InlineData("58c7cc4d/peering/west")]
     public async Task Data_directory_gives_the_recorded_responses_while_the_peer_is_down(string release)
     {
         using IDisposable claim = await StoredAddresses.ClaimAsync("peering");
@@ -40,6 +42,9 @@ public sealed class ReleasedPeeringTests
     [InlineData("a1effc89", "data")]
     [InlineData("a1effc89", "snapshot")]
     [InlineData("a1effc89", "paused")]
+    [InlineData("58c7cc4d", "data")]
+    [InlineData("58c7cc4d", "snapshot")]
+    [InlineData("58c7cc4d", "paused")]
     public async Task Stored_peerings_carry_new_instances(string archive, string source)
     {
         using IDisposable claim = await StoredAddresses.ClaimAsync("peering");
