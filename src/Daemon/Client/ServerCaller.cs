@@ -48,7 +48,7 @@ internal sealed class ServerCaller(
         if (request is IIdentifiedWrite write && method.AsRead(request) is null && WriteIds?.NeedsId(write) == true)
             request = WriteRetry.AddId<TRequest>(write);
         var retry = new WriteRetry((request as IIdentifiedWrite)?.WriteId, time);
-        HoldTimer held = retry.StartHold(hold);
+        HoldTimer held = retry.StartHold(hold, method.GetExtraHolds(request));
         for (AttemptHistory history = default; ; request = retry.Renew(request))
         {
             if (Choose(method, request, history.IsFirst) is not { } server) return retry.Fail<TReply>(RpcErrors.NoServers);

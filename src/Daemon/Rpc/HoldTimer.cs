@@ -7,6 +7,9 @@ namespace Consul.Fast.Daemon.Rpc;
 /// <param name="extension">Lengthens the timeout, but not the backoff.</param>
 internal struct HoldTimer(TimeSpan hold, TimeProvider time, TimeSpan extension = default)
 {
+    /// <summary>The further hold timeouts of an RPC that must outlast an election, which can take longer than one.</summary>
+    public const byte ElectionHolds = 2;
+
     /// <summary>
     /// The backoff is a random duration of up to the hold timeout divided by this value, so that callers do not retry in lockstep.
     /// </summary>

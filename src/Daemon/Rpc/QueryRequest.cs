@@ -92,6 +92,13 @@ public abstract class QueryRequest : IDatacenterRequest
     [Field(Internal = true)]
     public bool IsUrgent { get; set; }
 
+    /// <summary>
+    /// The hold timeouts for which this agent retries the read after the first. Only an HTTP read in the default mode has any. Errors of
+    /// consistent reads stop lock holders in time, and other callers have a fallback, such as a cached result or another server.
+    /// </summary>
+    [Field(Internal = true)]
+    public byte ExtraHolds { get; set; }
+
     /// <summary>Whether the filter had to move to the queue for expensive filters.</summary>
     [Field(Internal = true)]
     public bool HasExpensiveFilter { get; set; }
@@ -176,6 +183,7 @@ public abstract class QueryRequest : IDatacenterRequest
         Cancellation = default;
         StaysOnThread = false;
         IsUrgent = false;
+        ExtraHolds = 0;
         HasExpensiveFilter = false;
         WasQueued = false;
         Affinity = null;

@@ -151,6 +151,10 @@ internal class ServiceMethod<TRequest, TReply>(
     /// <summary>Returns whether the RPC is repeatable and does not block, so that a late reply is a sign of trouble.</summary>
     public bool IsPromptRead(TRequest request) => Audit is null && AsRead(request) is { MinQueryIndex: 0 };
 
+    /// <summary>Returns <see cref="QueryRequest.ExtraHolds"/> for a read that needs the leader, and otherwise 0.</summary>
+    public int GetExtraHolds(TRequest request) => Route is MethodRoute.Read or MethodRoute.Leader
+        && AsRead(request) is { AllowStale: false, RequireConsistent: false } read ? read.ExtraHolds : 0;
+
     /// <summary>Returns a request's target datacenter; empty for the local one.</summary>
     public string GetDatacenter(TRequest request) => Route == MethodRoute.Anywhere ? "" : ((IDatacenterRequest)request!).Datacenter;
 

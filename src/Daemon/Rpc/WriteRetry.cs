@@ -38,8 +38,10 @@ internal struct WriteRetry(WriteId? id, TimeProvider time)
         return automatic.MayBeApplied ? ForwardingInterrupted : null;
     }
 
-    /// <summary>Starts the hold timeout. A write with an ID gets three, because an election can take longer than one.</summary>
-    public readonly HoldTimer StartHold(TimeSpan hold) => new(hold, time, extension: HasId ? 2 * hold : TimeSpan.Zero);
+    /// <summary>Starts the hold timeout. For a write with an ID, it outlasts an election.</summary>
+    /// <param name="extraHolds">The further timeouts of any other RPC.</param>
+    public readonly HoldTimer StartHold(TimeSpan hold, int extraHolds) =>
+        new(hold, time, extension: (HasId ? HoldTimer.ElectionHolds : extraHolds) * hold);
 
     /// <summary>Records a failed attempt. Returns whether the write's ID allows a retry.</summary>
     public bool Allows(RpcOutcome outcome, string error)

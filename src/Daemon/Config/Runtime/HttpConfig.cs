@@ -34,6 +34,9 @@ internal sealed record HttpConfig
     /// <summary>Maximum staleness of discovery reads; zero disables stale reads by default.</summary>
     public TimeSpan DiscoveryMaxStale { get; init; }
 
+    /// <summary>Whether a default read waits for a leader as long as a write does. False if the hold timeout is configured.</summary>
+    public bool ReadsOutlastElections { get; init; } = true;
+
     /// <summary>Whether non-printable characters are accepted in URLs.</summary>
     public bool DisableUnprintableCharFilter { get; init; }
 

@@ -88,7 +88,8 @@ internal static partial class KeyTable
         new("performance.raft_multiplier", KeyType.Int, Default: 5, DevDefault: 1,
             Description: "Scales the Raft timeouts. Must be between 1 and 10."),
         new("performance.rpc_hold_timeout", KeyType.Duration, Default: "7s",
-            Description: "How long an RPC is retried while there is no leader."),
+            Description: "How long an RPC is retried while there is no leader. Most writes get three times as long. Unless this is set, "
+                + "so do HTTP reads in the default consistency mode."),
         new("pid_file", KeyType.String, Description: "The path of a file that receives the agent's PID. The file is removed on exit."),
         new("primary_datacenter", KeyType.String, ComputedDefault: "`datacenter`",
             Description: "The authoritative datacenter for ACLs, intentions and the Connect CA."),

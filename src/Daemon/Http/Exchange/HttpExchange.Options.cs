@@ -27,6 +27,8 @@ internal sealed partial class HttpExchange
         }
     }
 
+    private byte DefaultReadHolds => _options.Http.ReadsOutlastElections ? HoldTimer.ElectionHolds : (byte)0;
+
     /// <summary>Returns a reset request object that is owned by this exchange, so that KV reads need no other allocation.</summary>
     public KeyRequest RentKeyRequest()
     {
@@ -47,6 +49,7 @@ internal sealed partial class HttpExchange
         if (_query.Count == 0 && _options.Http.DiscoveryMaxStale == TimeSpan.Zero && RequestHeaders.CacheControl.Count == 0)
         {
             request.Token = Token();
+            request.ExtraHolds = DefaultReadHolds;
             return true;
         }
 
@@ -87,6 +90,7 @@ internal sealed partial class HttpExchange
             return false;
         }
 
+        if (request is { AllowStale: false, RequireConsistent: false, UseCache: false }) request.ExtraHolds = DefaultReadHolds;
         // A cache miss waits for the servers, so it must end when the client disconnects.
         if (request.UseCache) request.Cancellation = Aborted;
         return true;

@@ -39,6 +39,7 @@ internal sealed class DatacenterCaller(
         if (isLocalToken(query.Token)) request = (TRequest)query.WithoutToken();
         HoldTimer held = default;
         string? error = null;
+        int extraHolds = method.GetExtraHolds(request);
         for (int tried = 0, moves = 0; ;)
         {
             RouteChoice choice = routes.Next(datacenter);
@@ -59,13 +60,17 @@ internal sealed class DatacenterCaller(
             }
 
             if (response.IsSuccess) return response.Value;
+            bool isFirstFailure = error is null;
             error = response.Error!;
             if (response.Outcome == RpcOutcome.Canceled) return RpcResult<TReply>.Fail(error);
             bool isReached = response.Outcome == RpcOutcome.Rejected;
             Note(server, method.Name, isReached, error);
-            if (++tried == 1) held = new HoldTimer(hold, time);
-            if (held.IsOver || !RetryRule.AllowsAcrossDatacenters(response.Outcome, method.IsRepeatable(request), error))
-                return RpcResult<TReply>.Fail(error);
+            // A server that reports no leader has held the read for one timeout already.
+            bool awaitsElection = extraHolds > 0 && RpcErrors.IsNoLeader(error);
+            if (isFirstFailure) held = new HoldTimer(hold, time, extension: (awaitsElection ? extraHolds - 1 : extraHolds) * hold);
+            bool mayRetry = awaitsElection || RetryRule.AllowsAcrossDatacenters(response.Outcome, method.IsRepeatable(request), error);
+            if (held.IsOver || !mayRetry) return RpcResult<TReply>.Fail(error);
+            tried = isReached && extraHolds > 0 ? 0 : tried + 1;
             // A server that replied has lost its route to the leader. Back off to give it time to recover.
             if (isReached) await held.BackOffAsync(cancellation);
             else if (tried >= choice.Servers) return RpcResult<TReply>.Fail(error);

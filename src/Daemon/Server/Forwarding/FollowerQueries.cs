@@ -63,8 +63,12 @@ internal sealed class FollowerQueries(ReadIndexLoop rounds, LeaderGate gate, Tim
             rounds.RemoveQuery();
         }
 
-        return verdict.Error is { } error
-            ? RpcResult<TReply>.Fail(error) : await forward(HoldTimer.WithRemainingWait(request, time.GetElapsedTime(start)));
+        if (verdict.Error is { } error && (query.ExtraHolds == 0 || query.Cancellation.IsCancellationRequested))
+            return RpcResult<TReply>.Fail(error);
+        QueryRequest rest = HoldTimer.WithRemainingWait(query, time.GetElapsedTime(start));
+        // The failed rounds have used one hold timeout.
+        if (verdict.Error is not null) rest.ExtraHolds--;
+        return await forward((TRequest)(object)rest);
     }
 
     /// <summary>A confirmed result is not stale. A result without an index has no metadata on the leader either.</summary>

@@ -31,7 +31,7 @@ internal sealed class LeaderCaller(LeaderRoute route, RpcPool pool, TimeSpan hol
         bool isRepeatable = method.IsRepeatable(request);
         CancellationToken cancellation = read?.Cancellation ?? CancellationToken.None;
         var retry = new WriteRetry((request as IIdentifiedWrite)?.WriteId, time);
-        HoldTimer held = retry.StartHold(hold);
+        HoldTimer held = retry.StartHold(hold, method.GetExtraHolds(request));
         for (int moves = 0; ; request = retry.Renew(request))
         {
             ulong seen = route.Changes.Version;

@@ -8,8 +8,8 @@ export const settings = JSON.parse(document.querySelector('meta[name=settings]')
 const root = new URL(settings.api, document.baseURI);
 export const apiAddress = at => new URL(at, root);
 
-/** How long the agent may be silent, in ms. It holds a request for up to 7 s on each hop while there is no leader. */
-const usualTimeout = 20_000;
+/** How long the agent may be silent, in ms. It holds a request for about 21 s while there is no leader. */
+const usualTimeout = 30_000;
 const unreachable = 'The agent is not responding.';
 
 let aclPolicy = null, unknownTokenListener = () => {};

@@ -68,6 +68,8 @@ internal sealed class SessionEndpoint(RpcServices services)
     {
         var request = new SessionSpecificRequest();
         if (!ReadStyle.Namespaced.TryParseOptions(exchange, request) || !ParseId(exchange, request)) return;
+        // A lock holder must learn of a failed renewal before its session expires.
+        request.ExtraHolds = 0;
         RpcResult<Session?> result =
             exchange.Options.ApiVersion.RenewsMalformedSessionAsMissing && UuidText.Check(request.SessionId) is not null
                 ? RpcResult<Session?>.Ok(null) : await services.CallAsync(SessionMethods.Renew, request);
