@@ -99,6 +99,10 @@ public abstract class QueryRequest : IDatacenterRequest
     [Field(Internal = true)]
     public byte ExtraHolds { get; set; }
 
+    /// <inheritdoc cref="RpcMethodCall{TRequest, TReply}.MayUseFreeMemory"/>
+    [Field(Internal = true)]
+    public bool MayUseFreeMemory { get; set; }
+
     /// <summary>Whether the filter had to move to the queue for expensive filters.</summary>
     [Field(Internal = true)]
     public bool HasExpensiveFilter { get; set; }
@@ -184,6 +188,7 @@ public abstract class QueryRequest : IDatacenterRequest
         StaysOnThread = false;
         IsUrgent = false;
         ExtraHolds = 0;
+        MayUseFreeMemory = false;
         HasExpensiveFilter = false;
         WasQueued = false;
         Affinity = null;

@@ -86,6 +86,7 @@ internal class ServiceMethod<TRequest, TReply>(
         AddNotices = static (reply, notices) => reply.With(notices),
         GetCallerLeft = static request => (request as OrderedWrite)?.CallerLeft ?? CancellationToken.None,
         MayResend = IsRepeatable,
+        MayUseFreeMemory = static request => request is QueryRequest { MayUseFreeMemory: true },
         PrepareResend = HoldTimer.WithoutWait,
     };
 

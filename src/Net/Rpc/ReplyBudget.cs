@@ -39,15 +39,13 @@ public sealed class ReplyBudget(long bytesMax, Func<long>? getFreeBytes = null)
     }
 
     /// <summary>The current budget, which is also the size of the largest reply that the agent can receive.</summary>
-    public long BytesMax => getFreeBytes is null ? bytesMax : Math.Min(bytesMax, getFreeBytes());
+    public long BytesMax => Math.Min(bytesMax, FreeBytes);
 
     /// <summary>The bytes that are counted now.</summary>
     public long Held => Volatile.Read(ref _held);
 
-    /// <summary>The error for a reply that is larger than the whole budget.</summary>
-    internal string ExceededError => string.Create(
-        CultureInfo.InvariantCulture,
-        $"the reply is larger than the {BytesMax >> 20} MiB of memory that an agent on its route has for replies{Remedy}");
+    /// <summary>The size of the largest reply that fits beside the other users of the memory. It may exceed the budget.</summary>
+    internal long FreeBytes => getFreeBytes is null ? bytesMax : Math.Min(getFreeBytes(), LargestBytes);
 
     /// <summary>Guards all <see cref="ReceiveShare"/>s and their leases, <see cref="ReceivedBytes"/> and <see cref="Waiting"/>.</summary>
     internal Lock ReceiveGate { get; } = new();
@@ -82,6 +80,14 @@ public sealed class ReplyBudget(long bytesMax, Func<long>? getFreeBytes = null)
     }
 
     public void ReleaseResult(long bytes) => Interlocked.Add(ref _resultBytes, -bytes);
+
+    /// <summary>Returns whether an error means that an agent had too little memory for the reply.</summary>
+    public static bool IsExcess(string error) => error.EndsWith(Remedy, StringComparison.Ordinal);
+
+    /// <summary>Returns the error for a reply that is larger than its limit.</summary>
+    internal static string DescribeExcess(long limit) => string.Create(
+        CultureInfo.InvariantCulture,
+        $"the reply is larger than the {limit >> 20} MiB of memory that an agent on its route has for replies{Remedy}");
 
     /// <returns>The new value of <see cref="Held"/>.</returns>
     internal long Add(long bytes) => Interlocked.Add(ref _held, bytes);

@@ -46,10 +46,26 @@ public sealed class RpcOverTcpTests : IAsyncDisposable
         var settings = new RpcPoolSettings { Datacenter = "dc1", Replies = new(1 << 20) };
         await using var pool = new RpcPool(new RpcDialer(new TcpDialer(pool: _blocks)), settings, _timers, _logger, _blocks);
         RpcResponse<byte[]> response = await pool.CallAsync(_server.Address, TestMethods.EchoCall, new byte[32 << 20]).InTimeAsync();
-        Assert.EndsWith(settings.Replies.ExceededError, response.Error, StringComparison.Ordinal);
+        Assert.EndsWith(ReplyBudget.DescribeExcess(1 << 20), response.Error, StringComparison.Ordinal);
         Assert.Equal((RpcOutcome.Rejected, 0), (response.Outcome, settings.Replies.Held));
         await Until.True(() => _server.UnderTest.Server is { Channels: 0, InFlight: 0 }, "the server ends the stream");
         Assert.Equal(1, _server.Open);
+    }
+
+    [Fact]
+    public async Task Reply_that_may_use_free_memory_exceeds_the_budget_but_not_that_memory()
+    {
+        var settings = new RpcPoolSettings { Datacenter = "dc1", Replies = new(1 << 20, static () => 4 << 20) };
+        await using var pool = new RpcPool(new RpcDialer(new TcpDialer(pool: _blocks)), settings, _timers, _logger, _blocks);
+        var method = new RpcMethodCall<byte[], byte[]>(TestMethods.EchoCall.Name, TestMethods.WriteBytes, TestMethods.ReadBytes)
+        {
+            MayResend = static _ => true,
+            MayUseFreeMemory = static _ => true,
+        };
+        Assert.Equal(3 << 20, (await pool.CallAsync(_server.Address, method, new byte[3 << 20]).InTimeAsync()).Value.Length);
+        RpcResponse<byte[]> larger = await pool.CallAsync(_server.Address, method, new byte[5 << 20]).InTimeAsync();
+        Assert.EndsWith(ReplyBudget.DescribeExcess(4 << 20), larger.Error, StringComparison.Ordinal);
+        Assert.True(ReplyBudget.IsExcess(larger.Error!));
     }
 
     [Fact]

@@ -123,7 +123,10 @@ internal sealed record MemoryBudget(long LimitBytes)
 
     public long RaftLogCacheBytes => Share(32, max: 32 * MiB);
 
-    /// <summary>The entries that one request to a lagging follower reads from disk. The follower is assumed to be as large.</summary>
+    /// <summary>
+    /// The entries that one request to a lagging follower reads from disk; the follower is assumed to be as large. Also one page of the
+    /// keys that another datacenter replicates.
+    /// </summary>
     public long RaftCatchUpBytes => Math.Max(MiB, Share(128, max: 8 * MiB));
 
     public long PendingWriteBytes => Share(32, max: 64 * MiB);

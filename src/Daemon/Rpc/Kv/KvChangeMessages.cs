@@ -11,6 +11,14 @@ public sealed class KvChangesRequest : ChangesRequest
 
     public bool Recurse { get; set; }
 
+    /// <summary>The size at which a prefix's contents continue on another page; 0 for one page. A server may lower it.</summary>
+    [Field(OmitEmptyInMsgPack = true)]
+    public long PageBytes { get; set; }
+
+    /// <summary>The <see cref="KvChangeSet.NextKey"/> of the previous page; null for the first page.</summary>
+    [Field(OmitEmptyInMsgPack = true)]
+    public byte[]? StartKey { get; set; }
+
     internal override int HashTarget() => HashCode.Combine(HashBytes(Key.Span), Recurse, View);
 }
 
@@ -32,8 +40,12 @@ public sealed record KvChangeSet : IChangeSet
 
     public bool Behind { get; init; }
 
-    /// <summary>In a resync, the full contents in key order.</summary>
+    /// <summary>In a resync, the full contents in key order, or the requested page of them.</summary>
     public IReadOnlyList<KvRow> Entries { get; init; } = [];
+
+    /// <summary>The first key of the next page; null on the last page.</summary>
+    [Field(OmitEmptyInMsgPack = true)]
+    public byte[]? NextKey { get; init; }
 
     /// <summary>The changes in commit order; empty in a resync.</summary>
     public IReadOnlyList<KvCommit> Commits { get; init; } = [];

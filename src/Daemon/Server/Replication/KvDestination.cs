@@ -41,21 +41,22 @@ internal sealed class KvDestination(KvReplicationRule rule, StateStore store, Co
         return ops;
     }
 
-    /// <summary>Returns the operations that make the local keys match a listing, and the number of its keys in scope.</summary>
-    /// <param name="listing">The source's entries, in key order.</param>
-    public (List<TxnOp> Writes, List<TxnOp> Deletes, int Listed) Compare(IReadOnlyList<KvRow> listing)
+    /// <summary>Returns the operations that make the local keys match one page of a listing.</summary>
+    /// <param name="startKey">The source key at which the page starts; empty for the first page.</param>
+    public KvDifference Compare(KvChangeSet page, byte[] startKey)
     {
         List<TxnOp> writes = [], deletes = [];
         int listed = 0;
         ClusterState state = store.Current;
-        // The comparison covers all local writes so far.
-        _checkedIndex = state.LastIndex;
-        KvRange local = state.KvWalk(_prefix, watches: null);
+        // The listing's pages cover all local writes so far.
+        if (startKey.Length == 0) _checkedIndex = state.LastIndex;
+        KvRange local = state.KvWalkFrom(_prefix, startKey.Length == 0 ? _prefix : MapKey(startKey));
         bool hasLocal = local.MoveNext();
-        foreach (KvRow entry in listing)
+        foreach (KvRow entry in page.Entries)
         {
             byte[] key = MapKey(entry.Key);
-            if (IsExcluded(key)) continue;
+            // Release 0.6.0 ignores the request for a page, and sends all keys.
+            if (IsExcluded(key) || entry.Key.SequenceCompareTo(startKey) < 0) continue;
             listed++;
             for (; hasLocal && local.Current.Key.SequenceCompareTo(key) < 0; hasLocal = local.MoveNext()) AddDelete(local.Current);
             bool exists = hasLocal && local.Current.Key.SequenceEqual(key);
@@ -63,8 +64,11 @@ internal sealed class KvDestination(KvReplicationRule rule, StateStore store, Co
             if (exists) hasLocal = local.MoveNext();
         }
 
-        for (; hasLocal; hasLocal = local.MoveNext()) AddDelete(local.Current);
-        return (writes, deletes, listed);
+        byte[]? end = page.NextKey is [_, ..] next ? MapKey(next) : null;
+        for (; hasLocal && (end is null || local.Current.Key.SequenceCompareTo(end) < 0); hasLocal = local.MoveNext())
+            AddDelete(local.Current);
+        while (hasLocal && IsExcluded(local.Current.Key)) hasLocal = local.MoveNext();
+        return new KvDifference(writes, deletes, listed, HasLaterKeys: hasLocal);
 
         void AddDelete(KvRow extra)
         {

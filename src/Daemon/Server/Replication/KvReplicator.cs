@@ -13,8 +13,8 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Server.Replication;
 
 /// <summary>
-/// Replicates one key prefix for one term of leadership: compares a full listing of the source with the local keys, and then follows the
-/// source's changes. Only <see cref="Status"/> is thread safe.
+/// Replicates one key prefix for one term of leadership: compares a listing of the source with the local keys, page by page, and then
+/// follows the source's changes. Only <see cref="Status"/> is thread safe.
 /// </summary>
 /// <remarks>
 /// A delete in the source's change log is always replicated. A key that is merely absent from a listing is deleted only if the listing is
@@ -71,6 +71,12 @@ internal sealed class KvReplicator(
     /// <summary>Where the next read resumes. Index 0 requests a full listing.</summary>
     private (ulong Index, string View) _cursor = (0, "");
 
+    /// <summary>The latest listing; null if there is none, or it was abandoned. While it is incomplete, the cursor's index is 0.</summary>
+    private KvCopy? _copy;
+
+    /// <inheritdoc cref="KvChangesRequest.PageBytes"/>
+    public long PageBytes { get; init; } = MemoryBudget.Process.RaftCatchUpBytes;
+
     /// <summary>How long a read waits for changes in the source. Local writes are noticed after each read.</summary>
     public TimeSpan WaitTime { get; init; } = TimeSpan.FromSeconds(3);
 
@@ -81,6 +87,8 @@ internal sealed class KvReplicator(
 
     public KvReplicationStatus Status => Volatile.Read(ref _behindSince) is not UpToDate and long since
         ? _status with { LagSeconds = Math.Round(server.Time.GetElapsedTime(since).TotalSeconds, 3) } : _status;
+
+    private KvCopy? UnfinishedCopy => _copy is { NextKey: not null } ? _copy : null;
 
     /// <summary>Runs until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken leading)
@@ -100,7 +108,9 @@ internal sealed class KvReplicator(
     /// <summary>Runs one round: waits for changes in the source, applies them, and updates the status.</summary>
     public async Task ReplicateAsync(CancellationToken leading)
     {
-        string? error = await FollowAsync(leading);
+        string? error;
+        do error = await FollowAsync(leading);
+        while (error is null && UnfinishedCopy is not null);
         leading.ThrowIfCancellationRequested();
         if (error is not null) FallBehind();
         if (error is not null && error != _status.Error) ReplicationLog.Failed(logger, _name, error);
@@ -108,22 +118,24 @@ internal sealed class KvReplicator(
         _status = _status with { Error = error ?? "", InCycle = error is not null && error == _cycle };
     }
 
-    private async ValueTask<string?> FollowAsync(CancellationToken leading)
+    /// <summary>Reads and applies the next changes, or the next page of a listing.</summary>
+    /// <returns>The error, or null.</returns>
+    internal async ValueTask<string?> FollowAsync(CancellationToken leading)
     {
         // A rule that closes a cycle must stop before its first write.
         if (!Cycles.IsChecked && await Cycles.CheckAsync(leading) is { } untraced) return Explain(untraced);
         if (Cycles.Error is { } known) return await StopAsync(known);
         // The changes belong to a lineage only if the source reports that lineage both before and after it returns them.
-        if (_cursor.Index == 0 && await ReadLineageAsync(leading) is { } unreadable) return unreadable;
+        if (_cursor.Index == 0 && UnfinishedCopy is null && await ReadLineageAsync(leading) is { } unreadable) return unreadable;
         string lineage = _lineage;
-        var request = new KvChangesRequest { Key = _prefix, Recurse = true, View = _cursor.View };
-        (request.MinQueryIndex, request.MaxQueryTime) = (_cursor.Index, WaitTime);
+        var request = new KvChangesRequest { Key = _prefix, Recurse = true, View = _cursor.View, PageBytes = PageBytes };
+        (request.MinQueryIndex, request.MaxQueryTime, request.StartKey) = (_cursor.Index, WaitTime, UnfinishedCopy?.NextKey);
         RpcResult<KvChangeSet> result =
             await ReadAsync(KvsMethods.Changes, request, _cursor.Index == 0 ? s_listingTimeout : s_timeout, leading);
         if (result.Error is { } failed)
         {
-            // The source may have been sending a full listing, which gets more time if it is requested.
-            if (failed == TimedOut) _cursor = (0, "");
+            // A listing gets more time if it is requested. Unlike a commit, it can also be split.
+            if (failed == TimedOut || ReplyBudget.IsExcess(failed)) _cursor = (0, "");
             return failed;
         }
 
@@ -132,22 +144,34 @@ internal sealed class KvReplicator(
         if (await ReadLineageAsync(leading) is { } unconfirmed) return unconfirmed;
         if (_lineage != lineage) return null;
         if (Cycles.Error is { } cycle) return await StopAsync(cycle);
+        if (UnfinishedCopy?.IsContinuedBy(changes) == false)
+        {
+            _copy = null;
+            return null;
+        }
+
         if (await (changes.Resync ? ReconcileAsync(changes, leading) : ApplyAsync(changes.Commits, leading)) is { } error)
         {
             // Later commits may delete the keys that do not fit. A listing skips to that state.
-            if (KvLimits.IsStoreFull(error)) _cursor = (0, "");
+            if (changes.Resync || KvLimits.IsStoreFull(error)) Restart();
             return $"failed to write the keys: {error}";
         }
 
+        if (UnfinishedCopy is not null) return null;
         CheckLocalWrites();
-        Advance(changes);
+        if (changes.Resync) Advance(_copy!.Index, changes.View, isCurrent: _copy.Index == changes.Index);
+        else Advance(changes.Index, changes.View, isCurrent: !changes.More && !changes.Behind);
         return null;
     }
+
+    /// <summary>Makes the next read request the first page of a listing.</summary>
+    private void Restart() => (_cursor, _copy) = ((0, ""), null);
 
     /// <summary>Both sides accept writes during a cycle, so the mark is cleared, and keys that exist only here will be retained.</summary>
     private async ValueTask<string> StopAsync(string cycle)
     {
-        (_cursor, _cycle) = ((0, ""), cycle);
+        Restart();
+        _cycle = cycle;
         return await _mark.ClearAsync() is { } error ? $"failed to write the keys: {error}" : cycle;
     }
 
@@ -162,11 +186,11 @@ internal sealed class KvReplicator(
             ReplicationLog.LocalWrite(logger, rule.DestinationPrefix, rule.SourceDatacenter, GoText.Quote(Encoding.UTF8.GetString(key)));
     }
 
-    private void Advance(KvChangeSet changes)
+    private void Advance(ulong index, string view, bool isCurrent)
     {
-        _cursor = (changes.Index, changes.View);
-        _status = _status with { ReplicatedIndex = changes.Index };
-        if (changes.More || changes.Behind) return;
+        _cursor = (index, view);
+        _status = _status with { ReplicatedIndex = index };
+        if (!isCurrent) return;
         Volatile.Write(ref _behindSince, UpToDate);
         if (server.Time.GetElapsedTime(_reconciledAt) >= _reconcileAfter) _cursor = (0, "");
     }
@@ -175,26 +199,42 @@ internal sealed class KvReplicator(
     {
         if (commits.Count == 0) return null;
         // Advance the mark first, so that it always covers the local keys.
-        if (_mark.Read(_lineage) is not null && await _mark.WriteAsync(_lineage, commits[^1].Index) is { } error) return error;
-        return await _destination.WriteAsync(commits.Select(_destination.Translate), leading);
+        if (_mark.Read(_lineage) < commits[^1].Index && await _mark.WriteAsync(_lineage, commits[^1].Index) is { } error) return error;
+        return await _destination.WriteAsync(commits.Select(_copy!.SkipListedChanges).Select(_destination.Translate), leading);
     }
 
-    private async ValueTask<string?> ReconcileAsync(KvChangeSet listing, CancellationToken leading)
+    /// <summary>Applies the first or the next page of a listing.</summary>
+    private async ValueTask<string?> ReconcileAsync(KvChangeSet page, CancellationToken leading)
     {
-        (List<TxnOp> writes, List<TxnOp> deletes, int listed) = _destination.Compare(listing.Entries);
+        KvCopy copy = _copy = UnfinishedCopy ?? new KvCopy(page);
+        _cursor = (0, "");
+        KvDifference difference = _destination.Compare(page, copy.NextKey!);
+        copy.Add(page, difference);
         ulong? mark = _mark.Read(_lineage);
-        if (mark > listing.Index) mark = null;
-        string reason = deletes.Count == 0 ? ""
-            : mark is null ? UnknownHistory
-            : listing.View != IChangeSet.FullView ? HiddenKeys
-            : listed == 0 ? EmptySource : "";
+        if (mark > page.Index) mark = null;
 
-        // Without a mark, later listings cannot delete these keys either.
-        ulong latest = listing.Entries.Aggregate(mark ?? 0, static (index, entry) => Math.Max(index, entry.ModifyIndex));
-        if (await (reason == UnknownHistory ? _mark.ClearAsync() : _mark.WriteAsync(_lineage, latest)) is { } unmarked) return unmarked;
+        // While a local key may come from another history, there is no mark, so that later listings cannot delete that key either.
+        bool isUnknown = mark is null && (copy.HasDeletes || difference.HasLaterKeys);
+        if (await (isUnknown ? _mark.ClearAsync() : _mark.WriteAsync(_lineage, Math.Max(mark ?? 0, copy.LatestIndex))) is { } unmarked)
+            return unmarked;
+        if (copy.NextKey is null) return await FinishAsync(copy, difference.Writes, isUnknown, leading);
+        string? error = copy.StoreFullError ?? await _destination.WriteAsync([difference.Writes], leading);
+        if (error is null || !KvLimits.IsStoreFull(error)) return error;
+        copy.StoreFullError = error;
+        return null;
+    }
+
+    /// <summary>Applies the writes of a listing's last page, and the deletes of all its pages.</summary>
+    private async ValueTask<string?> FinishAsync(KvCopy copy, List<TxnOp> writes, bool isHistoryUnknown, CancellationToken leading)
+    {
+        List<TxnOp> deletes = copy.TakeDeletes();
+        string reason = deletes.Count == 0 ? ""
+            : isHistoryUnknown ? UnknownHistory
+            : copy.View != IChangeSet.FullView ? HiddenKeys
+            : copy.Listed == 0 ? EmptySource : "";
         int retained = reason.Length == 0 ? 0 : deletes.Count;
         if (retained == 0) writes.AddRange(deletes);
-        if (await _destination.WriteAsync([writes], leading) is { } error)
+        if ((copy.StoreFullError ?? await _destination.WriteAsync([writes], leading)) is { } error)
         {
             // The deletes come last, but may free the space that the next attempt needs.
             return retained == 0 && KvLimits.IsStoreFull(error) ? await _destination.WriteAsync([deletes], leading) ?? error : error;
@@ -203,16 +243,18 @@ internal sealed class KvReplicator(
         if (retained > 0 && retained != _status.RetainedKeys) ReplicationLog.KeysRetained(logger, rule.DestinationPrefix, retained, reason);
         _status = _status with { RetainedKeys = retained, RetainedReason = reason };
         (_reconciledAt, _reconcileAfter) = (server.Time.GetTimestamp(), retained > 0 ? s_recheckInterval : s_reconcileInterval);
-        _repairInterval = TimeSpan.FromSeconds(KvLogEntry.GetSize(listing.Entries) / RepairBytesPerSecond);
+        _repairInterval = TimeSpan.FromSeconds(copy.Bytes / RepairBytesPerSecond);
         return null;
     }
 
-    /// <summary>Updates the source's lineage. The cursor is discarded if it belongs to another lineage.</summary>
+    /// <summary>Updates the source's lineage. The cursor and the listing are discarded if they belong to another lineage.</summary>
     private async ValueTask<string?> ReadLineageAsync(CancellationToken leading)
     {
         RpcResult<string> result = await ReadAsync(KvReplicationMethods.Lineage, new KeyRequest { Key = _prefix }, s_timeout, leading);
-        if (result.Error is null && result.Value != _lineage) (_lineage, _cursor) = (result.Value, (0, ""));
-        return result.Error;
+        if (result.Error is not null || result.Value == _lineage) return result.Error;
+        _lineage = result.Value;
+        Restart();
+        return null;
     }
 
     private async ValueTask<RpcResult<TReply>> ReadAsync<TRequest, TReply>(
@@ -224,6 +266,7 @@ internal sealed class KvReplicator(
         request.Datacenter = rule.SourceDatacenter;
         request.Token = tracer.GetToken(rule);
         request.RequireConsistent = true;
+        request.MayUseFreeMemory = true;
         request.Cancellation = either.Token;
         RpcResult<TReply> result = await others.CallAsync(method, request, rule.SourceDatacenter);
         return result.Error is not { } error ? result : RpcResult<TReply>.Fail(limit.IsCancellationRequested ? TimedOut : Explain(error));

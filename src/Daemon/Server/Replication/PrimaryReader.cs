@@ -25,6 +25,7 @@ internal sealed class PrimaryReader(IServerContext server, DatacenterCaller othe
     {
         request.Datacenter = server.Acl.Primary;
         request.Token = token();
+        request.MayUseFreeMemory = true;
         return others.CallAsync(method, request, request.Datacenter);
     }
 

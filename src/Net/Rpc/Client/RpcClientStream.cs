@@ -46,6 +46,9 @@ internal sealed class RpcClientStream
 
     private RpcPoolSettings Settings => _connection.Pool.Settings;
 
+    private long ReplyBytesMax =>
+        Volatile.Read(ref _call) is { MayUseFreeMemory: true } ? Settings.Replies.FreeBytes : Settings.Replies.BytesMax;
+
     /// <summary>Starts the read loop and returns at its first wait.</summary>
     public void Start() => _ = RunAsync();
 
@@ -174,7 +177,7 @@ internal sealed class RpcClientStream
         {
             while (!Volatile.Read(ref _closing))
             {
-                long maxBytes = _hasHeader ? Settings.Replies.BytesMax : RpcHeaders.BytesMax;
+                long maxBytes = _hasHeader ? ReplyBytesMax : RpcHeaders.BytesMax;
                 RpcReadStatus status = _reader.Read(maxBytes, out ReadOnlyMemory<byte> message);
                 if (status == RpcReadStatus.NeedMore)
                 {
@@ -235,7 +238,7 @@ internal sealed class RpcClientStream
     {
         RpcReadStatus.Message => null,
         RpcReadStatus.End or RpcReadStatus.Truncated => _stream.Failure ?? RpcErrors.EndOfFile,
-        RpcReadStatus.TooLarge => _hasHeader ? Settings.Replies.ExceededError : RpcErrors.ReplyTooLarge,
+        RpcReadStatus.TooLarge => _hasHeader ? ReplyBudget.DescribeExcess(ReplyBytesMax) : RpcErrors.ReplyTooLarge,
         RpcReadStatus.NoMemory => RpcErrors.ReplyTooLarge,
         _ => RpcErrors.UndecodableReply,
     };

@@ -27,6 +27,9 @@ internal abstract class RpcPendingCall : IThreadPoolWorkItem
     /// <inheritdoc cref="RpcMethodCall{TRequest, TReply}.MayResend"/>
     public abstract bool MayResend { get; }
 
+    /// <inheritdoc cref="RpcMethodCall{TRequest, TReply}.MayUseFreeMemory"/>
+    public abstract bool MayUseFreeMemory { get; }
+
     /// <summary>The memory of a large reply. It is released after the caller's continuation, which usually consumes the result.</summary>
     public ReceiveLease? Lease { get; set; }
 

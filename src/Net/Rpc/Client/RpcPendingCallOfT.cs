@@ -19,6 +19,8 @@ internal sealed class RpcPendingCall<TRequest, TReply>(RpcMethodCall<TRequest, T
 
     public override bool MayResend => method.MayResend?.Invoke(_request) == true;
 
+    public override bool MayUseFreeMemory => method.MayUseFreeMemory?.Invoke(_request) == true;
+
     protected override CancellationToken CallerLeft => method.GetCallerLeft?.Invoke(_request) ?? CancellationToken.None;
 
     public void Begin(TRequest request) => _request = request;

@@ -41,6 +41,12 @@ public sealed class RpcMethodCall<TRequest, TReply>
     /// <summary>Selects the requests that may be sent again if there is no memory for their reply. Null if there are none.</summary>
     public Func<TRequest, bool>? MayResend { get; init; }
 
+    /// <summary>
+    /// Selects the RPCs whose reply may exceed the <see cref="ReplyBudget"/> while the memory is free. For replication, which would stop
+    /// permanently if its source cannot send pages.
+    /// </summary>
+    public Func<TRequest, bool>? MayUseFreeMemory { get; init; }
+
     /// <summary>Returns the request to send again, so that a blocking query does not wait twice. Null to send it unchanged.</summary>
     public Func<TRequest, TRequest>? PrepareResend { get; init; }
 

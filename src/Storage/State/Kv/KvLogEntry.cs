@@ -15,8 +15,11 @@ public readonly record struct KvLogEntry(ulong Index, byte[] Key, DirEntry? Entr
     /// <inheritdoc cref="Size"/>
     public static int GetSize(ReadOnlySpan<byte> key, DirEntry? entry) => Overhead + key.Length + (entry?.Value?.Length ?? 0);
 
+    /// <summary>Returns the approximate size of an entry, in memory or encoded.</summary>
+    public static long GetSize(KvRow row) => Overhead + row.Key.Length + row.Value.Length;
+
     /// <summary>Returns the approximate size of entries, in memory or encoded.</summary>
-    public static long GetSize(IReadOnlyList<KvRow> rows) => rows.Sum(static row => (long)Overhead + row.Key.Length + row.Value.Length);
+    public static long GetSize(IReadOnlyList<KvRow> rows) => rows.Sum(static row => GetSize(row));
 }
 
 /// <summary>Selects one key, or all keys with a prefix.</summary>

@@ -1,5 +1,6 @@
 using System.Text;
 using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Server.Replication;
 using Consul.Fast.Daemon.Tests.Acl;
 using Consul.Fast.Storage.Commands;
@@ -11,7 +12,7 @@ namespace Consul.Fast.Daemon.Tests.Server.Replication;
 /// <summary>
 /// Replicates <c>src/</c> to <c>dst/</c> round by round, between two datacenters with ACLs. The source does not report its rules.
 /// </summary>
-public sealed class KvReplicatorTests : IAsyncLifetime
+public abstract class KvReplicatorTests(long pageBytes) : IAsyncLifetime
 {
     private const string ReadAll = """key_prefix "src/" { policy = "read" }""";
 
@@ -23,6 +24,8 @@ public sealed class KvReplicatorTests : IAsyncLifetime
 
     private string Keys => string.Join(' ', Copies.Select(static entry => Encoding.UTF8.GetString(entry.Key["dst/".Length..])));
 
+    private string Values => string.Join(' ', Copies.Select(static entry => Encoding.UTF8.GetString(entry.Value)));
+
     public async ValueTask InitializeAsync()
     {
         _fixture = await ReplicationFixture.StartAsync();
@@ -32,7 +35,11 @@ public sealed class KvReplicatorTests : IAsyncLifetime
         await ChangeLeaderAsync();
     }
 
-    public async ValueTask DisposeAsync() => await _fixture.DisposeAsync();
+    public async ValueTask DisposeAsync()
+    {
+        await _fixture.DisposeAsync();
+        GC.SuppressFinalize(this);
+    }
 
     [Fact]
     public async Task Values_and_flags_are_replicated_without_TTLs_or_excluded_keys()
@@ -225,14 +232,20 @@ public sealed class KvReplicatorTests : IAsyncLifetime
     /// <summary>Continues with a new replicator, as a new leader does.</summary>
     private Task ChangeLeaderAsync()
     {
+        CreateReplicator();
+        return SyncAsync();
+    }
+
+    private void CreateReplicator()
+    {
         TestServer server = _fixture.Secondary;
         var tracer = new KvUpstreamTracer(server, [_rule], server.OtherDatacenters, () => _fixture.Token);
         _replicator = new KvReplicator(_rule, server, server.Commands, server.OtherDatacenters, tracer, NullLogger.Instance)
         {
+            PageBytes = pageBytes,
             RepairIntervalMin = TimeSpan.Zero,
             WaitTime = TimeSpan.FromMilliseconds(1),
         };
-        return SyncAsync();
     }
 
     /// <summary>Runs two rounds, because the first may only discover that the source has changed its lineage.</summary>
@@ -251,5 +264,98 @@ public sealed class KvReplicatorTests : IAsyncLifetime
         IEnumerable<DirEntry> entries = Enumerable.Range(0, count).Select(n => new DirEntry { Key = Encoding.UTF8.GetBytes($"{prefix}/{n}") });
         TxnOp[] ops = [.. entries.Select(static entry => new TxnOp { Kv = new(KvsOp.Set, entry) })];
         await _fixture.Primary.Commands.ProposeAsync(new TxnRequest { Ops = ops });
+    }
+
+    /// <summary>The source sends all keys in one reply, as release 0.6.0 does.</summary>
+    public sealed class WithoutPages() : KvReplicatorTests(pageBytes: 0);
+
+    public sealed class WithOneKeyPerPage() : KvReplicatorTests(pageBytes: 1)
+    {
+        [Fact]
+        public async Task Deletes_wait_for_the_last_page_and_an_interrupted_listing_resumes()
+        {
+            await _fixture.PutAsync("/v1/kv/src/c", "3");
+            await _fixture.DeleteAsync("/v1/kv/src/a");
+            await CopyFirstPageAsync();
+            _fixture.Secondary.Datacenters.Offline.Add("dc1");
+            await _replicator.ReplicateAsync(default);
+            Assert.Equal((RpcErrors.DatacenterUnreachable, "a b"), (_replicator.Status.Error, Keys));
+            _fixture.Secondary.Datacenters.Offline.Clear();
+            Assert.Null(await _replicator.FollowAsync(default));
+            Expect("b c");
+        }
+
+        [Fact]
+        public async Task Changes_during_a_listing_arrive_and_bring_back_no_older_value()
+        {
+            await CopyFirstPageAsync();
+            await _fixture.DeleteAsync("/v1/kv/src/b");
+            await _fixture.PutAsync("/v1/kv/src/a", "changed");
+            await _fixture.PutAsync("/v1/kv/src/b", "older");
+            await _fixture.PutAsync("/v1/kv/src/b", "newer");
+            await _replicator.ReplicateAsync(default);
+            Assert.Equal("1 newer", Values);
+            ulong copiedAt = Copies[1].ModifyIndex;
+            await SyncAsync();
+            Assert.Equal(("changed newer", copiedAt), (Values, Copies[1].ModifyIndex));
+        }
+
+        [Fact]
+        public async Task Token_that_is_narrowed_during_a_listing_deletes_nothing()
+        {
+            await CopyFirstPageAsync();
+            await _fixture.SetRulesAsync(ReadAll + """ key "src/b" { policy = "deny" }""");
+            await SyncAsync();
+            Expect("a b", retained: 1, KvReplicator.HiddenKeys);
+        }
+
+        [Fact]
+        public async Task Source_that_is_restored_during_a_listing_deletes_nothing()
+        {
+            byte[] snapshot = await _fixture.SaveAsync();
+            await _fixture.PutAsync("/v1/kv/src/c", "3");
+            await SyncAsync();
+            await CopyFirstPageAsync();
+            await _fixture.RestoreAsync(snapshot);
+            await SyncAsync();
+            Expect("a b c", retained: 1, KvReplicator.UnknownHistory);
+        }
+
+        [Fact]
+        public async Task Interrupted_first_listing_leaves_no_key_behind()
+        {
+            await WriteLocalAsync("dst/", KvsOp.DeleteTree);
+            _rule = _rule with { Excludes = [] };
+            await CopyFirstPageAsync();
+            Assert.Equal("a", Keys);
+            await _fixture.DeleteAsync("/v1/kv/src/a");
+            await ChangeLeaderAsync();
+            Expect("b");
+        }
+
+        [Fact]
+        public async Task Interrupted_listing_does_not_adopt_the_keys_of_later_pages()
+        {
+            await WriteLocalAsync("dst/local/own");
+            _rule = _rule with { Excludes = [] };
+            await CopyFirstPageAsync();
+            await ChangeLeaderAsync();
+            Expect("a b local/own", retained: 1, KvReplicator.UnknownHistory);
+        }
+
+        [Fact]
+        public void Whole_listing_in_place_of_a_later_page_is_compared_from_that_page()
+        {
+            var destination = new KvDestination(_rule, _fixture.Secondary.Store, _fixture.Secondary.Commands, _fixture.Secondary.KvQuota);
+            var listing = new KvChangeSet { Entries = _fixture.Primary.Store.Current.KvList("src/"u8, null).Value };
+            KvDifference difference = destination.Compare(listing, "src/b"u8.ToArray());
+            Assert.Equal((0, 0, 1), (difference.Writes.Count, difference.Deletes.Count, difference.Listed));
+        }
+
+        private async Task CopyFirstPageAsync()
+        {
+            CreateReplicator();
+            Assert.Null(await _replicator.FollowAsync(default));
+        }
     }
 }

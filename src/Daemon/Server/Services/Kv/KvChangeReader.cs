@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
@@ -15,6 +16,11 @@ internal sealed class KvChangeReader(KvChangesRequest request, ResolvedToken cal
     internal const int ReplyBytes = 1 << 20;
 
     private readonly KvSelector _selector = new(request.Key, request.Recurse);
+
+    private readonly long _pageBytes =
+        request.PageBytes > 0 ? Math.Min(request.PageBytes, MemoryBudget.Process.RaftCatchUpBytes) : long.MaxValue;
+
+    private readonly byte[]? _startKey = request.StartKey;
 
     /// <summary>Null if every selected key is readable.</summary>
     private readonly Authorizer? _filter = ReadsAll(request, caller) ? null : caller.Authorizer;
@@ -40,17 +46,17 @@ internal sealed class KvChangeReader(KvChangesRequest request, ResolvedToken cal
     protected override KvChangeSet ReadContents(ClusterState state, ulong index)
     {
         var entries = new List<KvRow>();
+        byte[]? nextKey = null;
         if (_selector.IsPrefix)
         {
-            foreach (KvRow entry in state.KvWalk(_selector.Key, watches: null))
-                if (IsReadable(entry.Key)) entries.Add(entry);
+            nextKey = ReadPage(state, entries);
         }
         else if (state.KvGet(_selector.Key, watches: null) is { } single)
         {
             entries.Add(single);
         }
 
-        return new() { Index = index, View = View, Resync = true, Entries = KvRow.Detach(entries) };
+        return new() { Index = index, View = View, Resync = true, Entries = KvRow.Detach(entries), NextKey = nextKey };
     }
 
     protected override KvChangeSet CreateEmpty(ClusterState state, string view, bool isBehind) =>
@@ -76,6 +82,22 @@ internal sealed class KvChangeReader(KvChangesRequest request, ResolvedToken cal
         }
 
         return commits;
+    }
+
+    /// <returns>The first readable key after the page, or null.</returns>
+    private byte[]? ReadPage(ClusterState state, List<KvRow> entries)
+    {
+        ReadOnlySpan<byte> prefix = _selector.Key;
+        long bytes = 0;
+        foreach (KvRow entry in state.KvWalkFrom(prefix, _startKey.AsSpan().StartsWith(prefix) ? _startKey : prefix))
+        {
+            if (!IsReadable(entry.Key)) continue;
+            if (bytes >= _pageBytes) return entry.GetKeyArray();
+            entries.Add(entry);
+            bytes += KvLogEntry.GetSize(entry);
+        }
+
+        return null;
     }
 
     private bool RevealsSupersededValue(List<KvLogEntry> changes, ClusterState state)
