@@ -48,6 +48,13 @@ internal static partial class Secrets
         return (end > 0 ? SchemeAndUser().Match(url[..end]).Value + "***@" : "") + QueryValue().Replace(url[end..], "$1" + Hidden);
     }
 
+    /// <summary>Hides all words of a command but its program. A first word that assigns a variable is hidden too.</summary>
+    public static string[] RedactCommand(IEnumerable<string> words) =>
+        [.. words.Select(static (word, index) => index == 0 && !word.Contains('=', StringComparison.Ordinal) ? word : "hidden")];
+
+    /// <summary>Hides all words of a shell command but its program.</summary>
+    public static string RedactCommand(string line) => string.Join(' ', RedactCommand(SplitWords(line)));
+
     /// <summary>Hides the words that are long enough to be a token or a key. The names of settings have shorter parts.</summary>
     public static string RedactRandomWords(string text) => RandomWord().Replace(text, Hidden);
 
@@ -58,14 +65,16 @@ internal static partial class Secrets
     public static bool HasJoinSettings(string address) => address.Contains('=', StringComparison.Ordinal);
 
     /// <summary>Returns the program and arguments of an <c>exec=</c> join address, or null for any other address.</summary>
-    public static string[]? SplitJoinCommand(string address) => address.TrimStart().Split('=', 2) is ["exec", var command]
-        ? command.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries) : null;
+    public static string[]? SplitJoinCommand(string address) =>
+        address.TrimStart().Split('=', 2) is ["exec", var command] ? SplitWords(command) : null;
 
     /// <summary>Hides the arguments of an <c>exec=</c> entry, and all cloud auto-join settings that are not known to be public.</summary>
     public static string RedactJoinAddress(string address) =>
         !HasJoinSettings(address) ? address
         : SplitJoinCommand(address) is not { } command ? RedactJoinSettings(address)
-        : "exec=" + string.Join(' ', command.Select(static (word, index) => index == 0 && !HasJoinSettings(word) ? word : "hidden"));
+        : "exec=" + string.Join(' ', RedactCommand(command));
+
+    private static string[] SplitWords(string line) => line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
 
     private static string RedactJoinSettings(string address) => JoinSetting().Replace(
         address, static setting => (setting.Groups["key"].Value, setting.Groups["value"].Value) switch

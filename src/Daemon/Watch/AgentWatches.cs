@@ -2,6 +2,7 @@ using Consul.Fast.Daemon.Checks;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Outbound;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.Platform;
 using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Records;
@@ -110,7 +111,8 @@ internal sealed class AgentWatches(ScriptLauncher scripts, ILoggerFactory logger
 
         IReadOnlyList<string> args = definition.Args is { Count: > 0 } own ? own
             : PlatformShell.Command(definition.Script ?? "", Environment.GetEnvironmentVariable("SHELL"));
-        var script = new ScriptHandler(args, definition.Script ?? (object)args, scripts, _logger);
+        object name = definition.Script is { } line ? Secrets.RedactCommand(line) : Secrets.RedactCommand(args);
+        var script = new ScriptHandler(args, name, scripts, _logger);
         return result => script.HandleAsync(result, end);
     }
 

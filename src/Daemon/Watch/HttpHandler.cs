@@ -1,5 +1,6 @@
 using System.Globalization;
 using Consul.Fast.Daemon.Outbound;
+using Consul.Fast.Daemon.Text;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Watch;
@@ -10,12 +11,14 @@ internal sealed class HttpHandler(HttpHandlerConfig config, ProbeClient web, ILo
     /// <summary>The number of trailing response bytes captured for the log.</summary>
     private const int OutputBytes = 4096;
 
+    private readonly string _redactedUrl = Secrets.RedactUrl(config.Path, isMalformed: !ProbeUrl.TryParse(config.Path, out _, out _));
+
     public async Task HandleAsync(WatchResult result, CancellationToken end)
     {
         string problem = ProbeRequest.IsToken(config.Method) ? "" : $"net/http: invalid method \"{config.Method}\"";
         if (problem.Length > 0 || !ProbeUrl.TryParse(config.Path, out ProbeUrl url, out problem))
         {
-            logger.HttpWatchUnusable(config.Path, problem);
+            logger.HttpWatchUnusable(_redactedUrl, problem);
             return;
         }
 
@@ -37,7 +40,7 @@ internal sealed class HttpHandler(HttpHandlerConfig config, ProbeClient web, ILo
         }
         catch (ProbeException error)
         {
-            if (!end.IsCancellationRequested) logger.HttpWatchFailed(config.Path, error.Message);
+            if (!end.IsCancellationRequested) logger.HttpWatchFailed(_redactedUrl, error.Message);
         }
     }
 
@@ -55,7 +58,7 @@ internal sealed class HttpHandler(HttpHandlerConfig config, ProbeClient web, ILo
             // The status has been received, so log the partial body.
         }
 
-        if (exchange.Response.Code is >= 200 and < 300) logger.HttpWatchOutput(config.Path, output.ToCapturedText());
-        else logger.HttpWatchRejected(config.Path, exchange.Response.Status, output.ToCapturedText());
+        if (exchange.Response.Code is >= 200 and < 300) logger.HttpWatchOutput(_redactedUrl, output.ToCapturedText());
+        else logger.HttpWatchRejected(_redactedUrl, exchange.Response.Status, output.ToCapturedText());
     }
 }

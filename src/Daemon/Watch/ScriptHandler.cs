@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Watch;
 
 /// <summary>A watch handler that runs a configured command with each result on its standard input.</summary>
-/// <param name="name">The command as configured, for the log.</param>
+/// <param name="name">The command without its arguments, for the log.</param>
 internal sealed class ScriptHandler(IReadOnlyList<string> args, object name, ScriptLauncher scripts, ILogger logger)
 {
     public const string IndexVariable = "CONSUL_INDEX";

@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 
@@ -53,11 +54,22 @@ internal sealed class WatchParameters(IEnumerable<KeyValuePair<string, object?>>
         return typed;
     }
 
-    /// <summary>The remaining parameters, as Consul prints them in errors to identify the watch.</summary>
-    public override string ToString() => Show(_left);
+    /// <summary>
+    /// The remaining parameters, as Consul prints them in errors to identify the watch. Secrets are hidden, because the log and
+    /// <c>/v1/agent/self</c> show the error of a reload.
+    /// </summary>
+    public override string ToString() => $"map[string]interface {{}}{{{string.Join(", ", _left.Select(ShowPair))}}}";
 
-    private static string Show(IEnumerable<KeyValuePair<string, object?>> map) =>
-        $"map[string]interface {{}}{{{string.Join(", ", map.Select(static pair => $"{GoText.Quote(pair.Key)}:{Show(pair.Value)}"))}}}";
+    private static string ShowPair(KeyValuePair<string, object?> pair) => $"{GoText.Quote(pair.Key)}:{Show(Redact(pair.Key, pair.Value))}";
+
+    private static object? Redact(string name, object? value) => (name, value) switch
+    {
+        ("args" or "handler", string line) => Secrets.RedactCommand(line),
+        ("args", _) when GetTexts(value) is { } words => Secrets.RedactCommand(words),
+        (not "tag", FreeMap or IReadOnlyList<object?>) => Secrets.Hidden,
+        (_, string text) => Secrets.RedactUrl(text),
+        _ => value,
+    };
 
     private static string Show(object? value) => value switch
     {
@@ -65,7 +77,6 @@ internal sealed class WatchParameters(IEnumerable<KeyValuePair<string, object?>>
         string text => GoText.Quote(text),
         bool flag => flag ? "true" : "false",
         double number => GoFloat.Format(number),
-        FreeMap map => Show(map.Pairs),
         IReadOnlyList<object?> list => $"[]interface {{}}{{{string.Join(", ", list.Select(Show))}}}",
         _ => $"{value}",
     };

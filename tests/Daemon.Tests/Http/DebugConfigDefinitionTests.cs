@@ -5,7 +5,7 @@ using Consul.Fast.Daemon.Tests.Config;
 
 namespace Consul.Fast.Daemon.Tests.Http;
 
-/// <summary>Checks that the definitions in DebugConfig match the output of Consul 1.10.12 for the same file.</summary>
+/// <summary>Checks that the definitions in DebugConfig match the output of Consul 1.10.12 for the same file, except for secrets.</summary>
 public sealed class DebugConfigDefinitionTests
 {
     private const string File = """
@@ -39,7 +39,7 @@ public sealed class DebugConfigDefinitionTests
             """{"AccessLogs":null,"Config":{"a":1},"DestinationServiceID":"","DestinationServiceName":"web","EnvoyExtensions":[],"Expose":{"Checks":true,"Paths":[{"ListenerPort":9,"LocalPathPort":8,"ParsedFromCheck":false,"Path":"/x","Protocol":""}]},"LocalServiceAddress":"","LocalServicePort":0,"LocalServiceSocketPath":"","MeshGateway":{"Mode":"remote"},"Mode":"transparent","MutualTLSMode":"","TransparentProxy":{"DialedDirectly":false,"OutboundListenerPort":7},"Upstreams":[{"CentrallyConfigured":false,"Config":{"z":"y"},"Datacenter":"","DestinationName":"db","DestinationNamespace":"","DestinationPeer":"","DestinationType":"service","IngressHosts":[],"LocalBindAddress":"","LocalBindPort":5,"LocalBindSocketMode":"","LocalBindSocketPath":"","MeshGateway":{"Mode":"local"}}]}""",
             services[0].GetProperty("Proxy").GetRawText());
         Assert.Equal(
-            """{"AliasNode":"","AliasService":"","Body":"","CheckID":"c","DeregisterCriticalServiceAfter":"0s","DisableRedirects":false,"DockerContainerID":"","FailuresBeforeCritical":0,"FailuresBeforeWarning":0,"GRPC":"","GRPCUseTLS":false,"H2PING":"","H2PingUseTLS":false,"HTTP":"","Header":{"a":["b"]},"Interval":"0s","Method":"","Name":"","Notes":"","OutputMaxSize":4096,"ProxyGRPC":"","ProxyHTTP":"","ScriptArgs":[],"Shell":"","Status":"","SuccessBeforePassing":0,"TCP":"","TCPUseTLS":false,"TLSServerName":"","TLSSkipVerify":false,"TTL":"10s","Timeout":"0s","UDP":""}""",
+            """{"AliasNode":"","AliasService":"","Body":"","CheckID":"c","DeregisterCriticalServiceAfter":"0s","DisableRedirects":false,"DockerContainerID":"","FailuresBeforeCritical":0,"FailuresBeforeWarning":0,"GRPC":"","GRPCUseTLS":false,"H2PING":"","H2PingUseTLS":false,"HTTP":"","Header":{"a":["hidden"]},"Interval":"0s","Method":"","Name":"","Notes":"","OutputMaxSize":4096,"ProxyGRPC":"","ProxyHTTP":"","ScriptArgs":[],"Shell":"","Status":"","SuccessBeforePassing":0,"TCP":"","TCPUseTLS":false,"TLSServerName":"","TLSSkipVerify":false,"TTL":"10s","Timeout":"0s","UDP":""}""",
             services[0].GetProperty("Checks")[0].GetRawText());
         Assert.Equal(
             """{"AccessLogs":null,"Config":{},"DestinationServiceID":"","DestinationServiceName":"","EnvoyExtensions":[],"Expose":{"Checks":false,"Paths":[]},"LocalServiceAddress":"","LocalServicePort":0,"LocalServiceSocketPath":"","MeshGateway":{"Mode":""},"Mode":"","MutualTLSMode":"","TransparentProxy":{"DialedDirectly":false,"OutboundListenerPort":0},"Upstreams":[{"CentrallyConfigured":false,"Config":{},"Datacenter":"","DestinationName":"u","DestinationNamespace":"","DestinationPeer":"","DestinationType":"service","IngressHosts":[],"LocalBindAddress":"","LocalBindPort":1,"LocalBindSocketMode":"","LocalBindSocketPath":"","MeshGateway":{"Mode":""}}]}""",

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Http;
 using Consul.Fast.Daemon.Http.Endpoints;
@@ -11,6 +12,7 @@ using Consul.Fast.Daemon.Telemetry.Traffic;
 using Consul.Fast.Daemon.Tests.Cli;
 using Consul.Fast.Daemon.Tests.Config;
 using Consul.Fast.Daemon.Text;
+using Consul.Fast.Daemon.Watch;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Tests.Text;
@@ -103,22 +105,66 @@ public sealed partial class SecretsTests
             retry_join = ["provider=aws secret_access_key={{{Secret}}}", "provider=os password={{{Secret}}}{{", "10.0.0.9"]
             retry_join_wan = ["provider=vsphere password={{{Secret}}}"]
             start_join = ["provider=packet auth_token={{{Secret}}}"]
-            ui_config { metrics_proxy { base_url = "http://{{{Secret}}}@host/?api_key={{{Secret}}}" } }
+            ui_config { metrics_proxy { base_url = "http://{{{Secret}}}@host/?code={{{Secret}}}" } }
             check { id = "a", name = "a", interval = "1s", http = "http://u:{{{Secret}}}@host/?token={{{Secret}}}", header { Authorization = ["{{{Secret}}}"] } }
             service {
               name = "web"
               check { interval = "1s", http = "http://host/", header { X-Api-Key = ["{{{Secret}}}"], Accept = ["text/plain"] } }
             }
             """;
-        using var buffer = new MemoryStream();
-        using (var writer = new Utf8JsonWriter(buffer)) DebugConfigJson.Write(writer, ConfigSetup.Server(Config).Config);
-        string dump = Encoding.UTF8.GetString(buffer.ToArray());
+        string dump = Dump(Config);
         Assert.DoesNotContain(Secret, dump, StringComparison.Ordinal);
         Assert.Contains("""["provider=aws secret_access_key=hidden","provider=os password=hidden","10.0.0.9"]""", dump, StringComparison.Ordinal);
-        Assert.Contains("""{"Accept":["text/plain"],"X-Api-Key":["hidden"]}""", dump, StringComparison.Ordinal);
+        Assert.Contains("""{"Accept":["hidden"],"X-Api-Key":["hidden"]}""", dump, StringComparison.Ordinal);
     }
 
     [Theory]
+    [InlineData($"args = [\"/bin/my check\", \"-p\", \"{Secret}\"]", """ScriptArgs":["/bin/my check","hidden","hidden"]""")]
+    [InlineData($"docker_container_id = \"c\", args = [\"sh\", \"-c\", \"a {Secret}\"]", """ScriptArgs":["sh","hidden","hidden"]""")]
+    [InlineData($"http = \"https://host:1/path?code={Secret}&{Secret}\"", "https://host:1/path?code=")]
+    [InlineData($"http = \"http://user:{Secret}/x@host/path\"", "http://user:***@host/path")]
+    [InlineData($"http = \"http://host/@path\", body = \"{Secret}\"", "http://host/@path")]
+    [InlineData($"http = \"http://host\", header {{ X-Code = [\"{Secret}\"] }}", """X-Code":["hidden"]""")]
+    [InlineData($"grpc = \"user:{Secret}@host:1/service\"", "host:1/service")]
+    [InlineData($"h2ping = \"host:1?code={Secret}\"", "host:1?code=")]
+    [InlineData($"tcp = \"user:{Secret}@host:1\"", "host:1")]
+    public void Configuration_dump_shows_only_the_program_or_address_of_a_check(string fields, string shown)
+    {
+        string check = $"check {{ name = \"a\", interval = \"1s\", {fields} }}";
+        string[] configs =
+        [
+            check, $"service {{ name = \"web\", {check} }}",
+            $"service {{ name = \"web\", port = 1, connect {{ sidecar_service {{ {check} }} }} }}",
+        ];
+
+        Assert.All(configs.Select(Dump), dump =>
+        {
+            Assert.DoesNotContain(Secret, dump, StringComparison.Ordinal);
+            Assert.Contains(shown, dump, StringComparison.Ordinal);
+        });
+    }
+
+    [Theory]
+    [InlineData($"args = [\"notify\", \"{Secret}\"]", "{\"notify\", \"hidden\"}")]
+    [InlineData($"handler = \"notify {Secret}\"", "\"notify hidden\"")]
+    [InlineData($"handler = \"CODE={Secret} notify\"", "\"hidden hidden\"")]
+    [InlineData($"token = \"{Secret}\", key = \"a/b\"", "\"key\":\"a/b\"")]
+    [InlineData($"handler_type = \"http\", http_handler_config {{ header {{ X-Code = [\"{Secret}\"] }} }}", "http_handler_config")]
+    [InlineData($"path = \"http://host/?code={Secret}\"", "http://host/?code=")]
+    public void Error_of_a_watch_does_not_repeat_a_secret(string fields, string shown)
+    {
+        AgentConfig config = ConfigSetup.Server($"watches = [{{ {fields} }}]").Config;
+
+        string error = Assert.Throws<ConfigException>(() => AgentWatches.Read(config)).Message;
+
+        Assert.DoesNotContain(Secret, error, StringComparison.Ordinal);
+        Assert.Contains(shown, error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData($"check {{ args = \"probe {Secret}\" }}")]
+    [InlineData($"check {{ header {{ X-Code = \"{Secret}\" }} }}")]
+    [InlineData($"services = [{{ checks = [{{ body {{ code = \"{Secret}\" }} }}] }}]")]
     [InlineData($"retry_join = \"provider=aws secret_access_key={Secret}\"")]
     [InlineData($"encrypt = [\"{Secret}\", \"b\"]")]
     [InlineData($"acl {{ tokens {{ agent = [\"{Secret}\", \"b\"] }} }}")]
@@ -170,6 +216,13 @@ public sealed partial class SecretsTests
                 ("GET /v1/query/<hidden>/execute", 1), ("GET /v1/query/web/execute", 1), ("KVS.Get", 1),
             ],
             sample.Top(10, new TopPaths(routes, Authorizer.ManageAll).Redact).Paths.Select(static use => (use.Name, (int)use.Requests)));
+    }
+
+    private static string Dump(string hcl)
+    {
+        using var buffer = new MemoryStream();
+        using (var writer = new Utf8JsonWriter(buffer)) DebugConfigJson.Write(writer, ConfigSetup.Server(hcl).Config);
+        return Encoding.UTF8.GetString(buffer.ToArray());
     }
 
     [LoggerMessage(1, LogLevel.Warning, "Request to {Url} failed: args={Args} session={Session}")]

@@ -60,6 +60,17 @@ public sealed class HandlerTests : IDisposable
         Assert.Equal(string.Format(null, expected, url), Assert.Single(_log.Lines));
     }
 
+    [Theory]
+    [InlineData("PUT")]
+    [InlineData("not a method")]
+    public async Task Http_handler_logs_no_query_value(string method)
+    {
+        using var server = new StubAgent { Otherwise = (500, "") };
+        var config = new HttpHandlerConfig($"http://{server.Address}/hook?code=s3cr3t", method, Deadline, [], TlsSkipVerify: false);
+        await new HttpHandler(config, new ProbeClient(ProxySettings.None), _log).HandleAsync(Result, CancellationToken.None);
+        Assert.Contains($"watch=http://{server.Address}/hook?code=<hidden> ", Assert.Single(_log.Lines), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Http_handler_times_out_without_a_response()
     {

@@ -28,7 +28,7 @@ public sealed class WatchDefinitionTests
         NotParsed + "\"tag\":[]interface {}{\"a\", 5}}): Index 1 of tag expected to be string")]
     [InlineData("type = \"service\" service = \"a\" tag = 5", NotParsed + "\"tag\":5}): Expecting tag to be a string or []string")]
     [InlineData("type = \"nodes\" args = [\"a\"] x = true y = [2.5]",
-        NotParsed + "\"args\":[]interface {}{\"a\"}, \"x\":true, \"y\":[]interface {}{2.5}}): Invalid parameters: [x y]")]
+        NotParsed + "\"args\":[]interface {}{\"a\"}, \"x\":true, \"y\":\"<hidden>\"}): Invalid parameters: [x y]")]
     public void Invalid_watch_is_rejected(string watch, string expected) => Assert.Equal(expected, AssertRejected(watch));
 
     [Theory]

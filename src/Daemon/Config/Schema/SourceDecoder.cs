@@ -187,7 +187,8 @@ internal sealed class SourceDecoder
         return null;
     }
 
-    private static bool IsSecret(string path) => path == "encrypt" || Secrets.IsSecretName(path);
+    private static bool IsSecret(string path) =>
+        path == "encrypt" || Secrets.IsSecretName(path) || path.Split('.', '[').Any(static name => name is "args" or "body" or "header");
 
     /// <summary>Suggests a fix for a type mismatch, which is usually caused by extra or missing quotes.</summary>
     private static string Remedy(object value, string type, string found) => (type, value) switch

@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Config.Definitions;
+using Consul.Fast.Daemon.Outbound;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Storage.Records;
 using static Consul.Fast.Daemon.Http.Endpoints.DebugConfigJson;
@@ -32,14 +33,22 @@ internal static partial class DebugConfigDefinitions
         ("EnterpriseMeta", Group()),
     ]);
 
+    /// <summary>Hides everything that a check passes to its target, because a token that only scrapes metrics can read this.</summary>
     private static DebugGroup CheckType(CheckType check) => CheckTypeFields(check with
     {
         H2PingUseTls = check.H2PingUseTls ?? check.H2Ping.Length > 0,
         Header = check.Header is { } headers ? SortedMap<IReadOnlyList<string>?>.Create(headers.Select(RedactHeader)) : null,
+        Body = check.Body.Length > 0 ? Hidden : "",
+        ScriptArgs = Secrets.RedactCommand(check.ScriptArgs ?? []),
+        Http = Secrets.RedactUrl(check.Http, isMalformed: !ProbeUrl.TryParse(check.Http, out _, out _)),
+        H2Ping = Secrets.RedactUrl(check.H2Ping),
+        Grpc = Secrets.RedactUrl(check.Grpc),
+        Tcp = Secrets.RedactUrl(check.Tcp),
+        Udp = Secrets.RedactUrl(check.Udp),
     });
 
     private static KeyValuePair<string, IReadOnlyList<string>?> RedactHeader(KeyValuePair<string, IReadOnlyList<string>?> header) =>
-        Secrets.IsSecretName(header.Key) ? new(header.Key, [Hidden]) : header;
+        new(header.Key, [Hidden]);
 
     private static ServiceDefinition Effective(ServiceDefinition service, int outputMaxSize) => service with
     {

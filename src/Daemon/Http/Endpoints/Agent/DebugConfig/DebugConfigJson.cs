@@ -233,7 +233,7 @@ internal static class DebugConfigJson
             ("MetricsProviderOptionsJSON", c.Ui.Metrics.ProviderOptionsJson),
             ("MetricsProxy", Group(
                 ("AddHeaders", c.Ui.Metrics.AddHeaders.Select(static header => Group(("Name", header.Key), ("Value", Hidden)))),
-                ("BaseURL", ProbeUrl.TryParse(c.Ui.Metrics.BaseUrl, out ProbeUrl url, out _) ? url.ToString() : ""),
+                ("BaseURL", ProbeUrl.TryParse(c.Ui.Metrics.BaseUrl, out ProbeUrl url, out _) ? Secrets.RedactUrl(url.ToString()) : ""),
                 ("PathAllowlist", c.Ui.Metrics.PathAllowlist))))),
         new("UnixSocketGroup", static c => c.Http.UnixSockets.Group),
         new("UnixSocketMode", static c => c.Http.UnixSockets.Mode is { } mode ? Convert.ToString((int)mode, 8) : ""),
