@@ -124,7 +124,7 @@ internal static class ConfigLoader
         };
         string? omission = new OmittedSettings(image, imageSettings, layers, config).FindError(imageFiles?.Omitted ?? []);
         string? gap = new MissingProtections(merged, layers).FindError(config, environment.Variables);
-        config = config with { StartError = unreadFile ?? omission ?? gap };
+        config = config with { StartError = unreadFile ?? omission ?? gap ?? config.StartError };
         return new LoadedConfig(config, warnings, notYet, merged, environment)
         {
             Layers = layers,

@@ -38,7 +38,8 @@ internal sealed class ConfigBuilder
     public AgentConfig Build(bool definitionsOnly)
     {
         ConfigValidator.CheckPaths(_merged);
-        ApiVersion version = ReadApiVersion();
+        ApiVersion? imported = FindImportedApiVersion();
+        ApiVersion version = imported ?? ReadApiVersion();
         var addressBuilder = new AddressBuilder(_reader, _environment.Interfaces);
         PortConfig ports = addressBuilder.BuildPorts(version);
         AddressConfig addresses = addressBuilder.Build(ports);
@@ -86,15 +87,19 @@ internal sealed class ConfigBuilder
         if (!definitionsOnly) AutoRenewSection.Check(config);
         if (!definitionsOnly) UnimplementedSecuritySettings.Check(_reader);
         ConfigWarnings.Add(config, _reader.Explicit);
-        return WithBootstrap(config);
+        return WithBootstrap(config) with { StartError = imported is null ? Preset.FindLostTls(config, _reader) : null };
+    }
+
+    private ApiVersion? FindImportedApiVersion()
+    {
+        // With the usual default, the mesh of a state that was imported from a newer Consul would be off.
+        bool isOpen = MayImport && _merged["api_version"] is null && _merged["server"] is true && !_devMode;
+        return isOpen && _reader.Text("data_dir") is { Length: > 0 } directory && DataLayout.UsesNewestApi(directory)
+            ? ApiVersion.V121 : null;
     }
 
     private ApiVersion ReadApiVersion()
     {
-        // With the usual default, the mesh of a state that was imported from a newer Consul would be off.
-        bool isOpen = MayImport && _merged["api_version"] is null && _merged["server"] is true && !_devMode;
-        if (isOpen && _reader.Text("data_dir") is { Length: > 0 } directory && DataLayout.UsesNewestApi(directory))
-            return ApiVersion.V121;
         string name = _reader.Text("api_version");
         return ApiVersion.Find(name) ?? throw new ConfigException(ApiVersion.DescribeInvalid("api_version", name));
     }

@@ -52,6 +52,13 @@ internal static class Preset
         return new ConfigLayer(ConfigLayerKind.Preset, $"{Key} {name}", values);
     }
 
+    /// <summary>Returns an error if only the preset's API version makes <c>ports.grpc</c> serve plaintext.</summary>
+    public static string? FindLostTls(AgentConfig config, ConfigReader agent) =>
+        agent.Has(Key) && !agent.Has("api_version") && (config with { ApiVersion = ApiVersion.V110 }).EncryptsGrpcPort
+            ? "ports.grpc would lose its TLS, because the preset selects api_version \"1.21\". To keep TLS, rename ports.grpc to "
+                + "ports.grpc_tls. To serve plaintext on that port, set api_version = \"1.21\""
+            : null;
+
     /// <summary>Returns a key's value in HCL.</summary>
     public static string Format(string path)
     {

@@ -90,6 +90,32 @@ public sealed class PresetTests
         Assert.Equal(("/srv/data/backups", "data_dir"), (reloaded.SnapshotSchedule.Path, Assert.Single(reloaded.WaitForRestart)));
     }
 
+    [Theory]
+    [InlineData("-server -set=cert_file=c -set=key_file=k")]
+    [InlineData("-set=tls.https.cert_file=c -set=tls.https.key_file=k")]
+    [InlineData("-set=auto_encrypt.tls=true")]
+    public void Agent_does_not_start_if_the_preset_removes_TLS_from_the_gRPC_port(string certificate)
+    {
+        string[] flags = ["-https-port=8501", "-grpc-port=8502", .. certificate.Split(' ')];
+
+        Assert.Contains("ports.grpc_tls", Load([Flag, .. flags]).Config.StartError, StringComparison.Ordinal);
+        Assert.True(Load(flags).Config is { EncryptsGrpcPort: true, StartError: null });
+    }
+
+    [Theory]
+    [InlineData("-api-version=1.10", true)]
+    [InlineData("-api-version=1.21", false)]
+    [InlineData("-grpc-tls-port=8503", false)]
+    [InlineData("-grpc-tls-port=-1", false)]
+    [InlineData("-set=ports.grpc=-1", false)]
+    [InlineData("-set=ports.https=-1", false)]
+    public void Agent_starts_if_the_preset_does_not_change_the_gRPC_port(string flag, bool isEncrypted)
+    {
+        AgentConfig config = Load(Flag, "-server", "-https-port=8501", "-grpc-port=8502", "-set=cert_file=c", "-set=key_file=k", flag).Config;
+
+        Assert.Equal((null, isEncrypted), (config.StartError, config.EncryptsGrpcPort));
+    }
+
     [Fact]
     public void Unknown_preset_is_rejected() =>
         Assert.Equal("preset must be \"recommended\", not \"production\"", ConfigSetup.AssertRejected("preset = \"production\""));
