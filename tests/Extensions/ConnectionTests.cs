@@ -29,6 +29,7 @@ public sealed class ConnectionTests : IDisposable
     [InlineData("CONSUL_HTTP_ADDR=ftp://agent", "CONSUL_HTTP_ADDR")]
     [InlineData("CONSUL_HTTP_ADDR=http://agent?token=secret", "CONSUL_HTTP_ADDR")]
     [InlineData("CONSUL_HTTP_ADDR=http://user:secret@agent", "CONSUL_HTTP_ADDR")]
+    [InlineData("CONSUL_HTTP_SSL=yes", "CONSUL_HTTP_SSL")]
     [InlineData("CONSUL_HTTP_SSL_VERIFY=maybe", "CONSUL_HTTP_SSL_VERIFY")]
     [InlineData("CONSUL_CLIENT_CERT=client.pem", "CONSUL_CLIENT_KEY")]
     public void Invalid_variable_is_named(string variables, string expected)

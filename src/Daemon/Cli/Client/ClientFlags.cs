@@ -18,6 +18,7 @@ internal sealed class ClientFlags
     /// <summary>The variable in which <c>env.sh</c> lists the addresses of all servers, separated by spaces.</summary>
     public const string ServersVariable = "CONSUL_HTTP_SERVERS";
 
+    private const string SslVariable = "CONSUL_HTTP_SSL";
     private const string CaFileVariable = "CONSUL_CACERT";
     private const string CaPathVariable = "CONSUL_CAPATH";
 
@@ -86,8 +87,8 @@ internal sealed class ClientFlags
         Address = Pick(_address, "CONSUL_HTTP_ADDR", context) is { Length: > 0 } address ? address : "127.0.0.1:8500",
         AddressHint = GetOtherServers(context) is [string other, ..] ? $" (check that the server is running, or pass -http-addr={other})"
             : " (check that the agent is running, or set its address with -http-addr or CONSUL_HTTP_ADDR)",
-        Ssl = Switch("CONSUL_HTTP_SSL", false, context),
-        SslVerify = Switch("CONSUL_HTTP_SSL_VERIFY", true, context),
+        Ssl = !FlagParsers.MeansFalse(context.Environment(SslVariable)?.Trim() ?? "") && (ReadProtection(SslVariable, context) ?? false),
+        SslVerify = ReadProtection("CONSUL_HTTP_SSL_VERIFY", context) ?? true,
         Token = Pick(_token, "CONSUL_HTTP_TOKEN", context),
         // A token file takes precedence over a token, but a flag takes precedence over the environment.
         TokenFile = _token.Value.Length > 0 ? _tokenFile.Value : Pick(_tokenFile, "CONSUL_HTTP_TOKEN_FILE", context),
@@ -109,13 +110,13 @@ internal sealed class ClientFlags
     private static string Pick(Flag<string> flag, string variable, CommandContext context) =>
         flag.Value.Length > 0 ? flag.Value : context.Environment(variable) ?? "";
 
-    private static bool Switch(string variable, bool otherwise, CommandContext context)
+    /// <summary>Reads a variable that switches a protection; null if it is unset. An invalid value must not expose the token.</summary>
+    private static bool? ReadProtection(string variable, CommandContext context)
     {
         string? text = context.Environment(variable);
-        if (string.IsNullOrEmpty(text)) return otherwise;
+        if (string.IsNullOrEmpty(text)) return null;
         if (FlagParsers.TryParseBool(text, out bool value)) return value;
-        context.Error.WriteLine($"{DateTime.UtcNow:yyyy-MM-ddTHH:mm:ss.fffZ} [WARN]  consul-api: could not parse {variable}: "
-            + $"error=\"strconv.ParseBool: parsing \\\"{text}\\\": invalid syntax\"");
-        return otherwise;
+        context.Error.WriteLine($"Warning: {variable} is neither true nor false, so it counts as true");
+        return true;
     }
 }
