@@ -92,7 +92,7 @@ internal static class ConfigLoader
             warnings.Add($"{string.Join(", ", paths)} has no configuration file. To create one for each host, run: consul-fast init -h");
         var imageSettings = new ImageSettings(image, environment, warnings);
         if (image.IsImage) imageSettings.AppendTo(layers, devMode);
-        ConfigObject merged = SourceMerger.Merge(layers);
+        ConfigObject merged = SourceMerger.Merge(layers, warnings);
         layers.Insert(0, Preset.CreateLayer(new ConfigReader(merged, environment, devMode)));
         AclBuilder.AddImpliedKeys(merged);
         NearMiss[] nearMisses = FindNearMisses(merged, layers, environment, devMode);

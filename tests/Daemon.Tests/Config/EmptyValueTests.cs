@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Agent;
 using Consul.Fast.Daemon.Config;
 
 namespace Consul.Fast.Daemon.Tests.Config;
@@ -7,6 +8,9 @@ namespace Consul.Fast.Daemon.Tests.Config;
 /// </summary>
 public sealed class EmptyValueTests : IDisposable
 {
+    private const string Tokens = "acl { tokens { default = \"shared\", agent = \"own\" } }";
+    private const string EmptyDefault = "acl { tokens { default = \"\" } }";
+
     private readonly string _folder = Directory.CreateTempSubdirectory("consul-fast-empty-").FullName;
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
@@ -56,6 +60,56 @@ public sealed class EmptyValueTests : IDisposable
         Assert.Equal([$"{key} is empty and is treated as unset"], new ConfigSetup().Load(flags).Warnings);
     }
 
+    [Theory]
+    [InlineData(Tokens, EmptyDefault, "", true)]
+    [InlineData("acl_token = \"shared\"", EmptyDefault, "", true)]
+    [InlineData("acl_token = \"shared\"", "acl_token = \"\"", "", true)]
+    [InlineData(Tokens, "acl_token = \"\"", "shared", false)]
+    [InlineData(EmptyDefault, Tokens, "shared", false)]
+    [InlineData(EmptyDefault, "acl_token = \"shared\"", "shared", false)]
+    [InlineData("", EmptyDefault, "", false)]
+    public void Empty_default_token_in_a_file_clears_an_earlier_one(string first, string second, string expected, bool warns)
+    {
+        LoadedConfig loaded = WithFiles(first, second).Load(ConfigSetup.ServerFlags);
+
+        Assert.Equal(expected, loaded.Config.Acl.Tokens.Default);
+        string warning = $"the empty default token in file {_folder}/1.hcl clears the one that was set before";
+        Assert.Equal(warns, loaded.Warnings.Contains(warning));
+    }
+
+    [Fact]
+    public void Empty_variables_flags_and_other_tokens_clear_nothing()
+    {
+        ConfigSetup setup = WithFiles(Tokens, "acl { tokens { agent = \"\" } }");
+        setup.Variables["CONSUL_FAST_ACL__TOKENS__DEFAULT"] = "";
+        setup.Variables["CONSUL_FAST_HCL"] = EmptyDefault;
+
+        AgentConfig config = setup.Load([.. ConfigSetup.ServerFlags, "-set=acl.tokens.default=", $"-hcl={EmptyDefault}"]).Config;
+
+        Assert.Equal(("shared", "own"), (config.Acl.Tokens.Default, config.Acl.Tokens.Agent));
+    }
+
+    [Fact]
+    public void Variable_overrides_an_empty_default_token()
+    {
+        ConfigSetup setup = WithFiles(Tokens, EmptyDefault);
+        setup.Variables["CONSUL_FAST_ACL__TOKENS__DEFAULT"] = "variable";
+
+        Assert.Equal("variable", setup.Load(ConfigSetup.ServerFlags).Config.Acl.Tokens.Default);
+    }
+
+    [Fact]
+    public void Reload_clears_the_default_token()
+    {
+        LoadedConfig startup = WithFiles(Tokens).Load(ConfigSetup.ServerFlags);
+        var tokens = new TokenStore();
+        tokens.Load(startup.Config);
+
+        tokens.Load(ConfigReload.Apply(startup, WithFiles(Tokens, EmptyDefault).Load(ConfigSetup.ServerFlags)));
+
+        Assert.Equal(("", "own"), (tokens.User, tokens.Agent));
+    }
+
     [Fact]
     public void Missing_value_error_mentions_the_skipped_file()
     {
@@ -76,5 +130,11 @@ public sealed class EmptyValueTests : IDisposable
         File.WriteAllText(target, "data_dir = \"/x\"");
         File.CreateSymbolicLink(link, target);
         Assert.Equal("/x", new ConfigSetup().Load($"-config-file={link}").Config.Node.DataDir);
+    }
+
+    private ConfigSetup WithFiles(params string[] contents)
+    {
+        foreach ((int index, string content) in contents.Index()) File.WriteAllText($"{_folder}/{index}.hcl", content);
+        return new ConfigSetup { Files = { _folder } };
     }
 }

@@ -5,14 +5,24 @@ namespace Consul.Fast.Daemon.Config.Sources;
 /// <summary>Merges decoded configuration sources.</summary>
 internal static class SourceMerger
 {
+    private const string LegacyDefaultToken = "acl_token";
+
+    private static readonly SchemaNode[] s_defaultToken = SchemaNode.Root.PathTo("acl.tokens.default");
+
     /// <summary>
     /// Merges the layers in order: scalars replace, lists append, maps overlay, and blocks recurse.
     /// Empty strings and lists are ignored, because they are what a template renders for an unset variable.
     /// </summary>
-    public static ConfigObject Merge(List<ConfigLayer> layers)
+    public static ConfigObject Merge(List<ConfigLayer> layers, List<string>? warnings = null)
     {
         var merged = new ConfigObject();
-        foreach (ConfigLayer layer in layers) Merge(merged, layer.Values, SchemaNode.Root);
+        foreach (ConfigLayer layer in layers)
+        {
+            Merge(merged, layer.Values, SchemaNode.Root);
+            if (layer.Kind == ConfigLayerKind.File && ClearDefaultToken(merged, layer.Values))
+                warnings?.Add($"the empty default token in {layer.Origin} clears the one that was set before");
+        }
+
         foreach ((string name, _) in merged.Pairs.ToArray())
         {
             if (SchemaNode.Root.Find(name)!.Key.LegacyOf is not { } current) continue;
@@ -21,6 +31,22 @@ internal static class SourceMerger
         }
 
         return merged;
+    }
+
+    /// <summary>
+    /// Lets a file withdraw the default token with an empty value, as in Consul. Ignoring that value would leave the token's permissions to
+    /// every request. An empty legacy name clears only itself, because the current name takes precedence.
+    /// </summary>
+    /// <returns>Whether the token that was in effect is cleared.</returns>
+    private static bool ClearDefaultToken(ConfigObject merged, ConfigObject file)
+    {
+        bool clearsBoth = file.At(s_defaultToken) is "";
+        bool hadToken = HasToken();
+        if (clearsBoth && merged.At(s_defaultToken) is not null) merged.SetAt(s_defaultToken, null);
+        if ((clearsBoth || file[LegacyDefaultToken] is "") && merged.Has(LegacyDefaultToken)) merged[LegacyDefaultToken] = null;
+        return hadToken && !HasToken();
+
+        bool HasToken() => (merged.At(s_defaultToken) ?? merged[LegacyDefaultToken]) is not null;
     }
 
     /// <summary>
