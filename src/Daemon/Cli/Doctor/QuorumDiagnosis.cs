@@ -32,7 +32,14 @@ internal sealed class QuorumDiagnosis(DoctorClient client, Diagnosis diagnosis, 
         int reachable = voters.Count(static each => each.IsReachable), quorum = (voters.Length / 2) + 1;
         int failureTolerance = reachable - quorum;
         bool hasLeader = servers.Any(static each => each.Leader.Length > 0);
-        if (!hasLeader && DescribeBlockedElection(voters, servers) is { } cause)
+        SurveyedServer[] replacements = [.. voters.Select(voter => FindReplacement(voter, servers)).OfType<SurveyedServer>()];
+        bool needsReplacements = hasLeader && failureTolerance < 0 && failureTolerance + replacements.Length >= 0;
+        if (needsReplacements)
+        {
+            failureTolerance += replacements.Length;
+            ReportNeeded(replacements, failureTolerance);
+        }
+        else if (!hasLeader && DescribeBlockedElection(voters, servers) is { } cause)
         {
             ReportLostQuorum(voters, cause);
             failureTolerance = -1;
@@ -51,18 +58,30 @@ internal sealed class QuorumDiagnosis(DoctorClient client, Diagnosis diagnosis, 
             await ConfirmVotersAsync(voters);
         }
 
-        // A voter that has been replaced cannot be started.
-        foreach (SurveyedServer server in servers.Where(each => hasLeader || FindReplacement(each, servers) is null))
-            CheckMembership(server, failureTolerance);
+        // A voter that has been replaced cannot be started, and can be removed only by a leader whose quorum does not need it.
+        bool isRemovable = hasLeader && !needsReplacements;
+        foreach (SurveyedServer server in servers.Except(needsReplacements ? replacements : []))
+        {
+            if (isRemovable || FindReplacement(server, servers) is null) CheckMembership(server, failureTolerance);
+        }
+
         CheckReplication([.. servers.Where(static each => each.Error.Length == 0)]);
         string[] present = [.. electable.Where(static each => each.InRaft || each.IsAlive).Select(static each => each.Name)];
         await new ServerCountDiagnosis(client, diagnosis, remedies).RunAsync(present, expectations, failureTolerance);
     }
 
-    /// <summary>Returns the empty server with a new ID that has a voter's address, and so votes in its place.</summary>
+    /// <summary>Returns the server that started empty, with a new ID, at a voter's address, and so votes in its place.</summary>
     private static SurveyedServer? FindReplacement(SurveyedServer voter, SurveyedServer[] servers) =>
         voter is { IsVoter: true, IsReachable: false }
-            ? Array.Find(servers, other => other is { InRaft: false, IsUnproven: true } && other.Address == voter.Address) : null;
+            ? Array.Find(servers, other => !other.InRaft && (other.IsUnproven || other.Leader.Length > 0) && other.Address == voter.Address)
+            : null;
+
+    /// <summary>Reports servers that the leader cannot add, because it would first have to remove voters that it needs.</summary>
+    private void ReportNeeded(SurveyedServer[] replacements, int failureTolerance) => diagnosis.AddCritical(
+        Areas.Quorum,
+        $"the quorum depends on {NameList.Format([.. replacements.Select(static each => each.Name)])}, which took a voter's address with a "
+        + $"new node ID{ServerCountDiagnosis.DescribeRisk(failureTolerance)}. Add a server, so that the leader can replace that voter",
+        _showState);
 
     /// <summary>Returns why a reachable quorum cannot elect a leader, or null if there is no such quorum or it can.</summary>
     private static string? DescribeBlockedElection(SurveyedServer[] voters, SurveyedServer[] servers)
