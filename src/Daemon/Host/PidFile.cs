@@ -1,5 +1,7 @@
+using System.ComponentModel;
 using System.Diagnostics;
 using System.Globalization;
+using Consul.Fast.Daemon.Cli;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Platform;
@@ -9,8 +11,8 @@ namespace Consul.Fast.Daemon.Host;
 
 /// <summary>
 /// The file that holds the process ID while the agent runs. It is written before the start, so that scripts can signal an agent that is
-/// still starting. If it names a running process, it is replaced only after a successful start: that process is either the same agent,
-/// started twice by mistake, or has merely received the ID of a crashed agent.
+/// still starting. If it names a process that runs this binary, it is replaced only after a successful start, because that process may be
+/// the same agent, started twice by mistake. Any other process has merely received the ID of a crashed agent.
 /// </summary>
 internal sealed class PidFile : IDisposable
 {
@@ -24,7 +26,7 @@ internal sealed class PidFile : IDisposable
     {
         _path = path;
         _logger = logger;
-        if (ReadProcessId() is not { } id || !IsRunning(id)) TakeOver();
+        if (ReadProcessId() is not { } id || !RunsThisBinary(id)) TakeOver();
     }
 
     /// <summary>Writes this process's ID, whichever process the file names.</summary>
@@ -56,11 +58,20 @@ internal sealed class PidFile : IDisposable
         }
     }
 
-    private static bool IsRunning(int id)
+    /// <summary>Compares names, not files: an upgrade replaces the file, or installs one with another version suffix.</summary>
+    private static bool RunsThisBinary(int id)
     {
-        bool isRunning = Process.TryGetProcessById(id, out Process? process);
-        process?.Dispose();
-        return isRunning;
+        try
+        {
+            using Process process = Process.GetProcessById(id), own = Process.GetCurrentProcess();
+            string name = process.ProcessName;
+            return name == own.ProcessName || name == ProgramName.Consul || name.StartsWith(ProgramName.Default, StringComparison.Ordinal);
+        }
+        catch (Exception e) when (e is ArgumentException or InvalidOperationException or Win32Exception)
+        {
+            // The process has exited, or is hidden from this user.
+            return false;
+        }
     }
 
     /// <summary>Returns null if the file is missing or unreadable, or has no process ID.</summary>

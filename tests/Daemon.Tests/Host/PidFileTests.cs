@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Consul.Fast.Daemon.Host;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -26,14 +27,40 @@ public sealed class PidFileTests : IDisposable
         Assert.False(File.Exists(_path));
     }
 
-    [Fact]
-    public void Failed_start_leaves_the_file_of_a_running_process()
+    [Theory]
+    [InlineData("consul-fast", true)]
+    [InlineData("consul-fast-1.2.3-linux-x64", true)]
+    [InlineData("consul", true)]
+    [InlineData("consul-template", false)]
+    [InlineData("nginx", false)]
+    public async Task Start_spares_the_file_only_if_its_process_runs_this_binary(string name, bool isSpared)
     {
-        File.WriteAllText(_path, Running);
+        DirectoryInfo folder = Directory.CreateTempSubdirectory("consul-fast-pid-");
+        string program = File.CreateSymbolicLink(Path.Combine(folder.FullName, name), "/bin/sh").FullName;
+        using Process other = Process.Start(
+            new ProcessStartInfo(program, ["-c", "echo; read line"]) { RedirectStandardInput = true, RedirectStandardOutput = true })!;
+        await other.StandardOutput.ReadLineAsync();
+        // An upgrade removes the running binary.
+        folder.Delete(recursive: true);
+        await File.WriteAllTextAsync(_path, $"{other.Id}");
+
+        string duringStart;
+        using (new PidFile(_path, NullLogger.Instance)) duringStart = await File.ReadAllTextAsync(_path);
+        other.StandardInput.Close();
+        await other.WaitForExitAsync();
+
+        Assert.Equal(($"{(isSpared ? other.Id : Environment.ProcessId)}", isSpared), (duringStart, File.Exists(_path)));
+    }
+
+    [Fact]
+    public void Failed_start_leaves_the_file_of_a_process_with_the_same_name()
+    {
+        string content = $"{Environment.ProcessId}\n";
+        File.WriteAllText(_path, content);
 
         new PidFile(_path, NullLogger.Instance).Dispose();
 
-        Assert.Equal(Running, File.ReadAllText(_path));
+        Assert.Equal(content, File.ReadAllText(_path));
     }
 
     [Fact]
