@@ -12,6 +12,7 @@ public sealed class CurrentSettingTests
     [InlineData("federation_state_anti_entropy_sync_interval = \"5s\"", "federation_state_anti_entropy_sync_interval")]
     [InlineData("feature_gates { bootstrap { a = true } }", "feature_gates")]
     [InlineData("limits { http_max_request_body_size = 1024 }", "limits.http_max_request_body_size")]
+    [InlineData("limits { rpc_max_header_bytes = 512 }", "limits.rpc_max_header_bytes")]
     [InlineData("reporting { snapshot_retention_time = \"1h\" }", "reporting")]
     [InlineData("telemetry { certificate { enabled = true cache_duration = \"5m\" critical_threshold_days = 7 } }", "telemetry.certificate")]
     public void Ineffective_setting_is_accepted_and_named(string hcl, string key)
@@ -24,11 +25,17 @@ public sealed class CurrentSettingTests
     [InlineData("connect { virtual_ip_cidr_v4 = \"10.0.0.0/8\" }", "connect.virtual_ip_cidr_v4 is not supported")]
     [InlineData("connect { virtual_ip_cidr_v6 = \"2000::/3\" }", "connect.virtual_ip_cidr_v6 (not supported")]
     [InlineData("tls { defaults { tls_ecdh_curves = \"X25519\" } }", "tls.defaults.tls_ecdh_curves (not supported")]
+    [InlineData("token_dirs = \"/run/secrets\"", "token_dirs: This setting and -token-dirs are not supported")]
     [InlineData("service { name = \"a\" ai { role = \"b\" } }", "ai (it is a Consul Enterprise feature)")]
     [InlineData("service { name = \"a\" proxy { local_service_ports = [] } }", "local_service_ports (it is a Consul Enterprise feature)")]
     [InlineData("service { name = \"a\" proxy { upstreams = [{ destination_port = \"b\" }] } }", "destination_port (it is a Consul Enterprise feature)")]
     public void Unsupported_setting_is_rejected_by_name(string hcl, string error) =>
         Assert.Contains(error, ConfigSetup.AssertRejected(hcl), StringComparison.Ordinal);
+
+    [Fact]
+    public void Unsupported_flag_is_rejected_by_name() => Assert.Contains(
+        "-token-dirs are not supported",
+        Assert.Throws<ConfigException>(static () => new ConfigSetup().Load("-dev", "-token-dirs=/run/secrets")).Message, StringComparison.Ordinal);
 
     [Fact]
     public void Timeouts_and_limits_are_read()

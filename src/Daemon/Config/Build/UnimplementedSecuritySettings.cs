@@ -13,6 +13,7 @@ internal static class UnimplementedSecuritySettings
     {
         ["connect.enable_mesh_gateway_wan_federation"] = "WAN federation through mesh gateways is not supported. Remove it only if "
             + "traffic between datacenters may bypass them.",
+        ["token_dirs"] = "This setting and -token-dirs are not supported. Remove it only if tokens may be read from other directories.",
     };
 
     /// <exception cref="ConfigException">The configuration requests a protection that is not implemented.</exception>

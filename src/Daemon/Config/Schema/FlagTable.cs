@@ -83,6 +83,7 @@ internal static class FlagTable
         new("server", "server", "Makes this agent a server, which stores the replicated state."),
         new("server-port", "ports.server", "Serves Raft and the RPCs of other agents on this port."),
         new("syslog", "enable_syslog", "Also writes the log to syslog."),
+        new("token-dirs", "token_dirs", "Not supported: the agent does not start with it."),
         new("ui", "ui_config.enabled", "Serves the web UI on the API's ports."),
         new("ui-content-path", "ui_config.content_path", "The URL path of the web UI."),
         new("ui-dir", "ui_config.dir", "Serves the files in this directory instead of the built-in web UI."),
