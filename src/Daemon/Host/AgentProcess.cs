@@ -393,6 +393,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         var catalog = new CatalogReader(servers, IsServer ? null : _caches.Cache, () => _tokens.Dns, _context.Metrics, logger)
         {
             Fallback = IsServer ? null : new OutageFallback(_config, servers, _local.Agent.State, _timers, _context.Metrics),
+            DepartedNodes = new DepartedNodeFilter(() => _pools.Lan.Members),
             GroupReader = _caches.GroupReader,
         };
         var responder = new Responder(_config, catalog, VersionToRead, _context.Time, _context.Metrics, logger);

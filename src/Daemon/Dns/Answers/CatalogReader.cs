@@ -23,6 +23,9 @@ internal sealed class CatalogReader(RpcServices services, AgentCache? cache, Fun
     /// <summary>Null on servers, which have the catalog themselves.</summary>
     public OutageFallback? Fallback { get; init; }
 
+    /// <summary>Null if results are returned regardless of the gossip pool.</summary>
+    public DepartedNodeFilter? DepartedNodes { get; init; }
+
     /// <summary>Null if no name means a datacenter group.</summary>
     public GroupReader? GroupReader { get; init; }
 
@@ -43,12 +46,13 @@ internal sealed class CatalogReader(RpcServices services, AgentCache? cache, Fun
     public async ValueTask<RpcResult<T>> ReadAsync<TRequest, T>(CacheType<TRequest, T> type, TRequest request, DnsLookup lookup)
         where TRequest : QueryRequest
     {
-        if (cache is null || !lookup.Settings.Config.UseCache) return await ReadAsync(type.Method, request, lookup);
+        if (cache is null || !lookup.Settings.Config.UseCache)
+            return RemoveDeparted(await ReadAsync(type.Method, request, lookup), age: TimeSpan.Zero, request, lookup);
         Prepare(request, lookup);
         request.MaxAge = lookup.Settings.Config.CacheMaxAge;
         CacheResult<T> result = await cache.GetAsync(type, request);
         bool isTooOld = request.AllowStale && IsTooOld(result.Result, lookup);
-        return isTooOld ? await QueryLeaderAsync(type.Method, request) : result.Result;
+        return isTooOld ? await QueryLeaderAsync(type.Method, request) : RemoveDeparted(result.Result, result.Age, request, lookup);
     }
 
     public ValueTask<RpcResult<T>> ReadAsync<TRequest, T>(ServiceMethod<TRequest, T> method, TRequest request, DnsLookup lookup)
@@ -82,6 +86,11 @@ internal sealed class CatalogReader(RpcServices services, AgentCache? cache, Fun
         // for every lookup, and their templates can be expensive.
         request.StaysOnThread = request is not PreparedQueryExecuteRequest;
     }
+
+    /// <summary>Filters a last result, a cached result that is not being refreshed, or the reply of a server without a leader.</summary>
+    private RpcResult<T> RemoveDeparted<T>(in RpcResult<T> result, TimeSpan age, QueryRequest request, DnsLookup lookup) =>
+        DepartedNodes is null || result.Error is not null || (result.Meta.KnownLeader && age == TimeSpan.Zero)
+            ? result : RpcResult<T>.Ok((T)DepartedNodes.Apply(result.Value!, request.Datacenter, lookup.Settings), result.Meta);
 
     private ValueTask<RpcResult<T>> QueryLeaderAsync<TRequest, T>(ServiceMethod<TRequest, T> method, TRequest request)
         where TRequest : QueryRequest

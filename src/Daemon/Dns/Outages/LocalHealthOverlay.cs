@@ -16,22 +16,13 @@ internal sealed class LocalHealthOverlay(LocalState local, string ownDatacenter)
     {
         (IReadOnlyList<CheckServiceNode> instances, ServiceSpecificRequest lookup) when lookup.Datacenter == ownDatacenter =>
             instances.Select(Update).OfType<CheckServiceNode>().Where(each => !IsLocal(each) || HasTags(each, lookup)).ToArray(),
-        (PreparedQueryExecuteResponse { Nodes: { } instances } query, _) when query.Datacenter == ownDatacenter => Filter(query, instances),
+        (PreparedQueryExecuteResponse query, _) when query.Datacenter == ownDatacenter =>
+            query.Where(instance => IsSelected(instance, query.Selection)),
         _ => result,
     };
 
     private static bool HasTags(CheckServiceNode instance, ServiceSpecificRequest lookup) => !lookup.SelectsByTags
         || lookup.RequiredTags!.All(tag => instance.Service.Tags?.Contains(tag, StringComparer.OrdinalIgnoreCase) == true);
-
-    private PreparedQueryExecuteResponse Filter(PreparedQueryExecuteResponse query, IReadOnlyList<CheckServiceNode> instances)
-    {
-        int[] removed = [.. Enumerable.Range(0, instances.Count).Where(index => !IsSelected(instances[index], query.Selection))];
-        return query with
-        {
-            Nodes = [.. instances.Where((_, index) => !removed.Contains(index))],
-            TieGroupEnds = query.TieGroupEnds?.Select(end => end - removed.Count(index => index < end)).Distinct().ToArray(),
-        };
-    }
 
     /// <summary>Consul and earlier releases send no selection, but the query must ignore any check that was already critical.</summary>
     private bool IsSelected(CheckServiceNode instance, ServiceQuery? selection) => !IsLocal(instance) || (Update(instance) is { } current

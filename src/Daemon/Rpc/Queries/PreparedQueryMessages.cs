@@ -96,6 +96,18 @@ public sealed record PreparedQueryExecuteResponse
     [Field(OmitEmptyInMsgPack = true)]
     public ServiceQuery? Selection { get; init; }
 
+    /// <summary>Returns this reply with only the selected instances, in their order and tie groups.</summary>
+    public PreparedQueryExecuteResponse Where(Func<CheckServiceNode, bool> isSelected)
+    {
+        IReadOnlyList<CheckServiceNode> instances = Nodes ?? [];
+        int[] selected = [.. Enumerable.Range(0, instances.Count).Where(index => isSelected(instances[index]))];
+        return this with
+        {
+            Nodes = [.. selected.Select(index => instances[index])],
+            TieGroupEnds = TieGroupEnds?.Select(end => selected.Count(index => index < end)).Distinct().ToArray(),
+        };
+    }
+
     /// <summary>Returns whether another reply has the same fields, and the same row objects in the same order.</summary>
     public bool HasSameRows(PreparedQueryExecuteResponse other) => ReferenceEquals(this, other)
         || (this with { Nodes = other.Nodes, TieGroupEnds = other.TieGroupEnds, Selection = other.Selection } == other

@@ -1,3 +1,4 @@
+using System.Net;
 using Consul.Fast.Daemon.Agent.Local;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
@@ -7,6 +8,7 @@ using Consul.Fast.Daemon.Dns.Outages;
 using Consul.Fast.Daemon.Dns.Wire;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Storage.Records;
@@ -32,6 +34,8 @@ public sealed class OutageFallbackTests : IMethodBinder, IDisposable
     private readonly LocalState _local;
     private Responder _responder;
     private CheckServiceNode[] _rows = [Instance(1), Instance(2)];
+    private MemberList _members = [];
+    private bool _hasLeader = true;
     private Task _readDelay = Task.CompletedTask;
     private Task _probeDelay = Task.CompletedTask;
     private ServiceQuery? _selection;
@@ -180,6 +184,63 @@ public sealed class OutageFallbackTests : IMethodBinder, IDisposable
         Assert.Equal(remaining, await QueryAsync(Query));
     }
 
+    [Theory]
+    [InlineData(Web, MemberStatus.Left, "3")]
+    [InlineData(Web, MemberStatus.Failed, "3")]
+    [InlineData(Query, MemberStatus.Left, "3")]
+    [InlineData(Query, MemberStatus.Failed, "3")]
+    [InlineData("web.service.dc2.consul", MemberStatus.Failed, "2 3")]
+    [InlineData("q.query.dc2.consul", MemberStatus.Failed, "2 3")]
+    public async Task Departed_member_is_removed_unless_no_instance_remains(string name, MemberStatus status, string remaining)
+    {
+        _rows = [OnMember(2), OnMember(3)];
+        await LoseServersAfterAsync(name);
+        SetStatus(2, status);
+        Assert.Equal(remaining, await QueryAsync(name));
+        Assert.Equal(remaining.Split(' ').Length, (await ResolveAsync(name, "SRV")).Answers.Length);
+        SetStatus(3, status);
+        Assert.Equal("2 3", await QueryAsync(name));
+        SetStatus(2, MemberStatus.Alive);
+        SetStatus(3, MemberStatus.Alive);
+        Assert.Equal("2 3", await QueryAsync(name));
+    }
+
+    [Fact]
+    public async Task Departed_member_stays_if_the_other_instances_are_critical()
+    {
+        _rows = [OnMember(2), OnMember(3, CheckStatus.Critical)];
+        await LoseServersAfterAsync(Web);
+        SetStatus(2, MemberStatus.Failed);
+        Assert.Equal("2", await QueryAsync(Web));
+    }
+
+    [Fact]
+    public async Task External_imported_and_ignored_nodes_stay_despite_a_failed_member_of_their_name()
+    {
+        CheckServiceNode imported = OnMember(3) with { Node = Instance(3).Node with { PeerName = "east" } };
+        foreach (CheckServiceNode instance in (CheckServiceNode[])[Instance(3), imported, OnMember(3, CheckStatus.Critical)])
+        {
+            _rows = [OnMember(2), instance];
+            await LoseServersAfterAsync(Query);
+            SetStatus(3, MemberStatus.Failed);
+            Assert.Equal("2 3", await QueryAsync(Query));
+        }
+    }
+
+    [Theory]
+    [InlineData(Web)]
+    [InlineData(Query)]
+    public async Task Reply_loses_departed_members_only_while_its_server_has_no_leader(string name)
+    {
+        _rows = [OnMember(2), OnMember(3)];
+        SetStatus(2, MemberStatus.Failed);
+        Assert.Equal("2 3", await QueryAsync(name));
+        _hasLeader = false;
+        Assert.Equal("3", await QueryAsync(name));
+        _hasLeader = true;
+        Assert.Equal("2 3", await QueryAsync(name));
+    }
+
     [Fact]
     public async Task Name_without_a_last_result_fails_once_the_servers_are_silent()
     {
@@ -289,11 +350,16 @@ public sealed class OutageFallbackTests : IMethodBinder, IDisposable
             },
             _ => typeof(TReply) == typeof(string) ? "240.0.0.1" : _rows,
         };
-        return RpcResult<TReply>.Ok((TReply)reply, new QueryMeta(5, lastContact: TimeSpan.FromSeconds(2), knownLeader: true));
+        return RpcResult<TReply>.Ok((TReply)reply, new QueryMeta(5, lastContact: TimeSpan.FromSeconds(2), knownLeader: _hasLeader));
     };
 
     private static CheckServiceNode Instance(int number) => new(
         new Node { Name = $"n{number}", Address = $"192.0.2.{number}", Datacenter = "dc1" }, new NodeService { Id = "web", Service = "web" }, []);
+
+    private static CheckServiceNode OnMember(int number, string serfStatus = CheckStatus.Passing) =>
+        Instance(number) with { Checks = [new HealthCheck { CheckId = LocalState.SerfCheckId, Status = serfStatus }] };
+
+    private void SetStatus(int number, MemberStatus status) => _members = _members.With(new($"n{number}", IPAddress.None, 0, [], status));
 
     private Responder CreateResponder(AgentConfig config)
     {
@@ -301,6 +367,7 @@ public sealed class OutageFallbackTests : IMethodBinder, IDisposable
         var catalog = new CatalogReader(services, null, () => _token, NoMetrics.Instance, NullLogger.Instance)
         {
             Fallback = new OutageFallback(config, services, _local, _timers, NoMetrics.Instance),
+            DepartedNodes = new DepartedNodeFilter(() => _members),
         };
         return new Responder(config, catalog, static _ => 0, _time, NoMetrics.Instance, NullLogger.Instance);
     }
