@@ -384,7 +384,12 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
             : _context.AutoConfig;
         return enrollment is null ? null : new AgentCertificate(
             enrollment, _tls, _caches.Leaves, _caches.Cache, () => _tokens.Agent, () => client.Servers.Head?.EndPoint, _context.Time,
-            logger);
+            logger)
+        {
+            LostToken = enrollment is not AutoConfigEnrollment issuer ? null : new LostTokenDetector(
+                _role.Services, _config.Node.Datacenter, () => issuer.Token == _tokens.Agent ? issuer.Token : null,
+                () => _local.Agent.Syncer.Rejection, _context.Time),
+        };
     }
 
     private DnsServer CreateDnsServer(RpcServices servers)

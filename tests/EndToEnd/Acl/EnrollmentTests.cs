@@ -71,6 +71,23 @@ public sealed class EnrollmentTests : IDisposable
     }
 
     [Fact]
+    public async Task Client_that_joined_after_a_restored_snapshot_enrolls_again()
+    {
+        using Agent server = await Agent.StartAsync(new AgentOptions { Flags = [_cluster.ServerFlag] });
+        await Until.True(async () => (await server.Api.Get("/v1/connect/ca/roots")).Text.Contains("RootCert", StringComparison.Ordinal), "the CA");
+        string snapshot = Path.Combine(server.Folder, "before.snap");
+        Assert.Equal(0, (await server.Run("snapshot", "save", $"-{ClosedCluster.Manager}", snapshot)).Exit);
+        await File.WriteAllTextAsync(_cluster.IntroFile(Node), _cluster.Issuer.GetToken(Node));
+        using Agent client = ClosedCluster.Launch(Node, _cluster.ClientFlags(Node, server.ServerPort));
+        await ClosedCluster.WritesAsync(client.Api, client.Output);
+        string lost = PersistedToken;
+
+        Assert.Equal(0, (await server.Run("snapshot", "restore", $"-{ClosedCluster.Manager}", snapshot)).Exit);
+        await Until.True(() => PersistedToken != lost, "the new token in the file", 2 * Until.Deadline);
+        (await server.Api.Get($"/v1/acl/token/self?token={PersistedToken}")).Expect(200);
+    }
+
+    [Fact]
     public async Task Client_that_cannot_start_says_why()
     {
         using Agent server = await Agent.StartAsync(new AgentOptions { Flags = [_cluster.ServerFlag] });

@@ -33,6 +33,9 @@ internal sealed class AgentCertificate(
     private ulong _index;
     private ulong _rootsIndex;
 
+    /// <summary>Null unless the servers issue the agent token together with the certificate.</summary>
+    public LostTokenDetector? LostToken { private get; init; }
+
     private bool IsOver => tls.Cluster.Certificate is { } used && Validity.GetExpiry(used) < time.GetUtcNow();
 
     private bool IsNotValidYet => tls.Cluster.Certificate is { } used && Validity.GetStart(used) > time.GetUtcNow();
@@ -106,6 +109,7 @@ internal sealed class AgentCertificate(
                     await EnrollAgainAsync(stopping);
                 }
 
+                if (LostToken is { } lost && await lost.ShouldEnrollAsync(stopping)) await ReplaceTokenAsync(lost.Delay, stopping);
                 if (await FollowAsync(stopping) is { } error) CertificateLog.NotRenewed(logger, error);
                 else if (!IsOver) continue;
             }
@@ -126,6 +130,13 @@ internal sealed class AgentCertificate(
         if (IsOver || signed.IssuedCert.ValidAfter.ToUtc() < Validity.GetStart(tls.Cluster.Certificate!)) await TakeAsync(signed);
     }
 
+    private async Task ReplaceTokenAsync(TimeSpan retryDelay, CancellationToken stopping)
+    {
+        CertificateLog.TokenLost(logger);
+        if (await enrollment.TryAsync(tls.Cluster, knownServer(), stopping) is { } signed) await TakeAsync(signed);
+        else CertificateLog.TokenNotReplaced(logger, retryDelay);
+    }
+
     /// <summary>
     /// Waits up to one step for a new certificate, then installs it along with any changed roots. Returns null, or the servers' error.
     /// </summary>
@@ -135,7 +146,7 @@ internal sealed class AgentCertificate(
         {
             Token = token(),
             MinIndex = Math.Max(_index, 1),
-            Wait = s_step,
+            Wait = LostToken is null ? s_step : LostTokenDetector.Interval,
             Cancellation = stopping,
         };
         RpcResult<IssuedCert> next = (await leaves.GetAsync(wanted)).Result;

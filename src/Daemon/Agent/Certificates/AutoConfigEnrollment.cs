@@ -18,7 +18,7 @@ namespace Consul.Fast.Daemon.Agent.Certificates;
 
 /// <summary>
 /// Implements <c>auto_config</c>: the agent exchanges an intro token for its configuration, ACL token and certificate. These are persisted,
-/// so the intro token is needed again only if the certificate expires or all server addresses are replaced.
+/// so the intro token is needed again only if the certificate expires, the ACL token is lost, or all server addresses are replaced.
 /// </summary>
 /// <param name="config">The local configuration, without the settings from the servers.</param>
 /// <param name="load">Loads the configuration, merged with the settings from the servers.</param>
@@ -44,11 +44,12 @@ internal sealed class AutoConfigEnrollment(
     /// <summary>The latest settings from the servers, as a configuration source.</summary>
     public ConfigObject Source => AutoConfigSource.ToConfigObject(_received.Config, _moreJoinAddresses);
 
+    /// <summary>The agent token from the servers; empty without ACLs.</summary>
+    public string Token => _received.Config?.Acl?.Tokens?.Agent ?? "";
+
     protected override string HostsKey => "auto_config.server_addresses";
 
     protected override IReadOnlyList<string> HostEntries => Config.AutoConfig.ServerAddresses;
-
-    private string Token => _received.Config?.Acl?.Tokens?.Agent ?? "";
 
     /// <summary>
     /// Returns the agent's effective configuration, using the persisted settings if available and otherwise fetching them from the servers.

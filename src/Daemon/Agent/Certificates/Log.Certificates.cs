@@ -61,6 +61,13 @@ internal static partial class CertificateLog
     [LoggerMessage(6437, LogLevel.Warning, "no server sent a new configuration, using the persisted one: path={Path}")]
     public static partial void SettingsNotRefreshed(ILogger logger, string path);
 
+    [LoggerMessage(6438, LogLevel.Warning, "the agent token no longer exists, enrolling again with the intro token")]
+    public static partial void TokenLost(ILogger logger);
+
+    [LoggerMessage(6439, LogLevel.Error,
+        "cannot get a new agent token; if the intro token has expired or is missing, provide a new one: retry_in={Delay}")]
+    public static partial void TokenNotReplaced(ILogger logger, TimeSpan delay);
+
     [LoggerMessage(5880, LogLevel.Warning, "ignoring join addresses from the servers that are templates or cloud auto-join entries")]
     public static partial void JoinEntryIgnored(ILogger logger);
 
