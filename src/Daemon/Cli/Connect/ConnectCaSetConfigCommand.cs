@@ -32,6 +32,9 @@ internal sealed class ConnectCaSetConfigCommand : ClientCommand
 
           Updates the Connect CA configuration. Changing the private key rotates the
           root certificate, and all services are issued new certificates.
+
+          Omitted settings return to their defaults. PrivateKey, RootCert, PrivateKeyType
+          and PrivateKeyBits are retained if the file omits all four and keeps the provider.
         """;
 
     protected override string ConnectPrefix => "Error initializing client: ";

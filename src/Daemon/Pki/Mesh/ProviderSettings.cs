@@ -13,6 +13,7 @@ internal sealed record ProviderSettings
 
     private static readonly TimeSpan s_leafMin = TimeSpan.FromHours(1);
     private static readonly TimeSpan s_leafMax = TimeSpan.FromDays(365);
+    private static readonly string[] s_keySettings = ["PrivateKey", "RootCert", "PrivateKeyType", "PrivateKeyBits"];
 
     /// <summary>The initial configuration of a CA that the operator has not configured.</summary>
     public static readonly IReadOnlyList<KeyValuePair<string, object?>> Defaults =
@@ -53,6 +54,21 @@ internal sealed record ProviderSettings
         if (config is null || !config.Pairs.TryGetValue("test_state", out object? value) || value is not FreeMap state) return null;
         return SortedMap<string>.Create(state.Pairs.Where(static pair => pair.Value is string)
             .Select(static pair => KeyValuePair.Create(pair.Key, (string)pair.Value!)));
+    }
+
+    /// <summary>
+    /// Adds the stored settings of the key to an update that has none of them, because their defaults would replace the root. They are
+    /// never mixed: a new key does not match the stored certificate.
+    /// </summary>
+    public static FreeMap? RetainKeySettings(FreeMap? update, FreeMap? stored)
+    {
+        SortedMap<object?> requested = update?.Pairs ?? SortedMap<object?>.Empty;
+        if (stored is null || !stored.Pairs.Any(SetsKey) || requested.Any(SetsKey)) return update;
+        return new FreeMap(requested.Where(static pair => !IsKeySetting(pair.Key)).Concat(stored.Pairs.Where(SetsKey)));
+
+        static bool IsKeySetting(string name) => s_keySettings.Contains(name, StringComparer.OrdinalIgnoreCase);
+
+        static bool SetsKey(KeyValuePair<string, object?> pair) => pair.Value is not null && IsKeySetting(pair.Key);
     }
 
     /// <summary>Parses and validates the configuration. Error messages match Consul's.</summary>

@@ -34,6 +34,7 @@ internal sealed partial class CertificateAuthority
         if (requested.State is { Count: > 0 } && !SortedMap<string>.Same(requested.State, stored.State))
             return ConnectCaMethods.StateIsReadOnly;
         bool isSameProvider = requested.Provider == stored.Provider;
+        if (isSameProvider) requested = requested with { Config = ProviderSettings.RetainKeySettings(requested.Config, stored.Config) };
         // After an error, the same configuration is applied again, which can adopt a root that was replaced in Vault.
         if (isSameProvider && FreeMap.Same(requested.Config, stored.Config) && term is { Active: not null, Error: null }) return null;
         requested = requested with

@@ -72,9 +72,10 @@ public sealed class CaTests : IAsyncLifetime
         using X509Certificate2 root = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddHours(-1), DateTimeOffset.UtcNow.AddYears(1));
         Assert.Equal("", await ConfigureAsync(new { RootCert = root.ExportCertificatePem(), PrivateKey = key.ExportECPrivateKeyPem() }, false));
 
-        Assert.Contains("services that trust only the current root would reject them", await ConfigureAsync(new { }, false), StringComparison.Ordinal);
+        var generated = new { PrivateKey = "" };
+        Assert.Contains("services that trust only the current root would reject them", await ConfigureAsync(generated, false), StringComparison.Ordinal);
         Assert.Equal(CertificateText.Fingerprint(root), _server.Store.Current.ActiveCaRoot!.Id);
-        Assert.Equal("", await ConfigureAsync(new { }, true));
+        Assert.Equal("", await ConfigureAsync(generated, true));
 
         async Task<string> ConfigureAsync(object config, bool isForced) => (await _server.PutAsync(
             "/v1/connect/ca/configuration",
@@ -252,9 +253,40 @@ public sealed class CaTests : IAsyncLifetime
         Assert.Equal(active.RootCert, _server.Store.Current.CaProviderState(providerId)!.RootCert);
         Assert.Null(_server.Store.Current.CaProviderState(Provider.CreateStaged().Id));
 
-        Assert.Equal((200, ""), await ConfigureAsync("""{"Provider":"consul","Config":{}}"""));
+        Assert.Equal((200, ""), await ConfigureAsync("""{"Provider":"consul","Config":{"PrivateKeyType":"ec"}}"""));
         Assert.Equal(3, _server.Store.Current.CaRoots(null).Value.Count);
         Assert.True(Holds(await SignAsync("web"), active));
+    }
+
+    [Theory]
+    [InlineData("""{"Provider":"consul"}""")]
+    [InlineData("""{"Provider":"consul","Config":{"CSRMaxPerSecond":100}}""")]
+    [InlineData("""{"Provider":"consul","Config":{"PrivateKeyBits":null}}""")]
+    public async Task Update_without_key_settings_retains_the_key_type(string update)
+    {
+        Assert.Equal((200, ""), await ConfigureAsync("""{"Provider":"consul","Config":{"privatekeybits":384}}"""));
+        CARoot root = _server.Store.Current.ActiveCaRoot!;
+        Assert.Equal((200, ""), await ConfigureAsync(update));
+        Assert.Equal(root, _server.Store.Current.ActiveCaRoot);
+
+        Assert.Equal((200, ""), await ConfigureAsync("""{"Provider":"consul","Config":{"RotationID":"1"}}"""));
+        Assert.NotEqual(root.Id, _server.Store.Current.ActiveCaRoot!.Id);
+        Assert.Equal(384, _server.Store.Current.ActiveCaRoot!.PrivateKeyBits);
+    }
+
+    [Fact]
+    public async Task Configured_root_is_retained_until_an_update_has_another_key()
+    {
+        using SigningKey key = SigningKey.Create();
+        var id = new SpiffeSigning(_server.Store.Current.ActiveCaRoot!.ExternalTrustDomain);
+        string root = MeshCa.CreateRoot(key.Export(), "own", id, 1, DateTimeOffset.UtcNow.AddHours(-1));
+        var config = new { RootCert = root, PrivateKey = key.Export() };
+        Assert.Equal((200, ""), await ConfigureAsync(JsonSerializer.Serialize(new { Provider = "consul", Config = config })));
+        Assert.Equal((200, ""), await ConfigureAsync("""{"Provider":"consul","Config":{"LeafCertTTL":"36h"}}"""));
+        Assert.Equal((root, TimeSpan.FromHours(36)), (_server.Store.Current.ActiveCaRoot!.RootCert, Provider.Settings.LeafLifetime));
+
+        Assert.Equal((200, ""), await ConfigureAsync($$$"""{"Provider":"consul","Config":{"PrivateKey":{{{NewKey()}}}}}"""));
+        Assert.NotEqual(root, _server.Store.Current.ActiveCaRoot!.RootCert);
     }
 
     [Fact]

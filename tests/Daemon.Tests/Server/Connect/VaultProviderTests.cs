@@ -77,6 +77,16 @@ public sealed class VaultProviderTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Key_settings_are_retained_only_with_the_provider()
+    {
+        await UseVaultAsync(WithToken + ",\"PrivateKeyType\":\"ec\"");
+        await UseVaultAsync(WithToken + ",\"LeafCertTTL\":\"36h\"");
+        Assert.Contains("PrivateKeyType", (await _server.GetAsync("/v1/connect/ca/configuration")).Body, StringComparison.Ordinal);
+        Assert.Equal("", await UseBuiltInAsync(isForced: true));
+        Assert.DoesNotContain("PrivateKeyType", (await _server.GetAsync("/v1/connect/ca/configuration")).Body, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Errors_have_the_format_of_Consul_and_no_credentials()
     {
         _vault.Fail = static _ => (403, "2 errors occurred:\n\t* permission denied\n\t* invalid token\n\n");
