@@ -44,6 +44,18 @@ public sealed class RemedyMessageTests : IDisposable
         Assert.Equal(hasHint, run.Error.Contains("ACLs hide results from this token", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData("t", "true", 403, 1)]
+    [InlineData("t", "false", 403, 0)]
+    [InlineData("", "false", 403, 1)]
+    [InlineData("", "false", 404, 0)]
+    public async Task Empty_export_fails_only_if_ACLs_hide_the_prefix(string token, string isFiltered, int keyStatus, int exit)
+    {
+        using var agent = new StubAgent { Headers = { [PolicyHeader] = "deny", [FilteredHeader] = isFiltered } };
+        CliRun run = await agent.Respond("GET /v1/kv/app/", "", keyStatus).Run("kv", "export", $"-token={token}", "app/");
+        Assert.Equal((exit, exit == 0 ? "[]\n" : ""), (run.Exit, run.Out));
+    }
+
     [Fact]
     public async Task Partial_export_is_reported()
     {

@@ -17,6 +17,8 @@ internal sealed class KvExportCommand : KvCommand
           Prints a JSON array with the name, flags and Base64 value of every key that
           starts with the argument, or of all keys. It omits locks, TTLs, history, and
           keys that the token may not read. "kv import" reads this format.
+
+          The exit code is 1 if ACLs hide all keys.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
@@ -32,14 +34,23 @@ internal sealed class KvExportCommand : KvCommand
             return context.Fail($"Error querying Consul agent: {error}");
         }
 
+        // A partial export is reported too, because it could be mistaken for a complete backup.
+        if (pairs.Length == 0 || reply.IsFilteredByAcls) AclHint.Write(context, reply, "key:read");
+        if (pairs.Length == 0 && await IsHiddenAsync(client, prefix, reply)) return context.Fail("Nothing was exported.");
         var json = new ArrayBufferWriter<byte>();
         Write(pairs, json);
         context.WriteJson(json.WrittenSpan);
         context.Out.WriteLine();
-        // A partial export is reported too, because it could be mistaken for a complete backup.
-        if (pairs.Length == 0 || reply.IsFilteredByAcls) AclHint.Write(context, reply, "key:read");
         return ExitCode.Success;
     }
+
+    /// <summary>
+    /// Returns whether an empty list is due to ACLs. The agent never reports that for the anonymous token, but it denies the read of a
+    /// single key. That read succeeds if the agent's default token has the permission.
+    /// </summary>
+    private async Task<bool> IsHiddenAsync(ConsulClient client, string prefix, Reply list) => list.IsFilteredByAcls
+        || (list is { IsAnonymous: true, DeniesByDefault: true }
+            && (await client.GetAsync(GetPath(prefix), new QueryText().AddIf(Shared.Stale, "stale"))).Status != 404);
 
     private static void Write(KvPair[] pairs, IBufferWriter<byte> output)
     {

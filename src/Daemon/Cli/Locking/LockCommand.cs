@@ -24,7 +24,8 @@ internal sealed class LockCommand : ClientCommand
     public LockCommand()
         : base(ClientFlagSets.Server)
     {
-        _childExitCode = Flags.Bool("child-exit-code", "Exit with 2 if the command fails. By default its exit code is ignored.");
+        _childExitCode = Flags.Bool("child-exit-code", "Exit with 2 if the command fails or cannot start. "
+            + "By default its exit code is ignored, and a command that cannot start causes exit code 1.");
         _limit = Flags.Int("n", "Maximum number of concurrent holders. A value above 1 uses a semaphore.", 1);
         _monitorRetry = Flags.Int("monitor-retry", "Number of retries, one second apart, on server errors while the lock is held. "
             + "0 gives up the lock immediately. Regardless of this value, the lock is lost after 15s without a session renewal.", 3);
@@ -121,8 +122,8 @@ internal sealed class LockCommand : ClientCommand
         if (await ReleaseAsync(distributedLock, progress) is { } error) return context.Fail(error);
         return outcome switch
         {
-            CommandOutcome.LockLost => ExitCode.Error,
-            CommandOutcome.Failed when _childExitCode.Value => ExitCode.NoMatch,
+            CommandOutcome.Failed or CommandOutcome.NotStarted when _childExitCode.Value => ExitCode.NoMatch,
+            CommandOutcome.LockLost or CommandOutcome.NotStarted => ExitCode.Error,
             _ => ExitCode.Success,
         };
     }

@@ -10,6 +10,9 @@ internal enum CommandOutcome
     Succeeded,
     Failed,
 
+    /// <summary>The program does not exist, or cannot be executed.</summary>
+    NotStarted,
+
     /// <summary>This process was asked to shut down, and stopped the command.</summary>
     Interrupted,
 
@@ -20,6 +23,9 @@ internal enum CommandOutcome
 /// <summary>The command that runs while a lock is held.</summary>
 internal sealed class LockedCommand(string[] words, bool shell, bool passInput, CommandContext context, Progress progress)
 {
+    /// <summary>The exit codes of a POSIX shell that cannot start a program.</summary>
+    private const int ShellCannotExecute = 126, ShellNotFound = 127;
+
     private static readonly TimeSpan s_checkInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>Runs the command until it exits. Stops it when the lock is lost or this process is interrupted.</summary>
@@ -44,7 +50,7 @@ internal sealed class LockedCommand(string[] words, bool shell, bool passInput, 
         if (child is null)
         {
             context.Error.WriteLine($"Error starting handler: {error}");
-            return CommandOutcome.Failed;
+            return CommandOutcome.NotStarted;
         }
 
         string? loss = await SuperviseAsync(child, distributedLock, watchdog, interrupts.Token);
@@ -54,6 +60,7 @@ internal sealed class LockedCommand(string[] words, bool shell, bool passInput, 
         if (loss is not null) return ReportLoss(loss);
         if (child.IsInterrupted) return CommandOutcome.Interrupted;
         progress.Report("Child terminated, releasing lock");
+        if (shell && end.Code is ShellCannotExecute or ShellNotFound) return CommandOutcome.NotStarted;
         return end.Code == 0 ? CommandOutcome.Succeeded : CommandOutcome.Failed;
     }
 

@@ -26,6 +26,22 @@ public sealed class LockCommandTests
         Assert.Empty(agent.Requests);
     }
 
+    [Theory]
+    [InlineData("-shell=false p /no/such/program", 1)]
+    [InlineData("p /no/such/program 2>/dev/null", 1)]
+    [InlineData("-child-exit-code -shell=false p /no/such/program", 2)]
+    [InlineData("p exit 3", 0)]
+    public async Task Program_that_cannot_start_is_an_error(string line, int exit)
+    {
+        string release = $"PUT /v1/kv/p/.lock?flags={LockFlags}&release=s1";
+        using StubAgent agent = Agent()
+            .Respond($"PUT /v1/kv/p/.lock?acquire=s1&flags={LockFlags}", "true")
+            .Respond("GET /v1/kv/p/.lock?consistent=", $$"""[{"Key":"p/.lock","Flags":{{LockFlags}},"Session":"s1"}]""")
+            .Respond(release, "true");
+        Assert.Equal(exit, (await agent.Run(["lock", .. line.Split(' ')])).Exit);
+        Assert.Contains(release, agent.Requests);
+    }
+
     [Fact]
     public async Task Lock_is_acquired_released_and_deleted()
     {
