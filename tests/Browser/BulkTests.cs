@@ -39,6 +39,27 @@ public sealed class BulkTests(Stage stage, GuardedStage guarded) : IClassFixture
     }
 
     [BrowserFact]
+    public async Task Export_and_import_retain_a_TTL()
+    {
+        await stage.Keys(("expiring/name", "1"));
+        (await stage.Agent.Api.Put("/v1/kv/expiring/lease?ttl=1h", "2")).Expect(200);
+        await using Tab tab = await stage.OpenAsync("dc1/kv/expiring/");
+        tab.Expected = "Failed to load resource";
+        await tab.SelectAsync("lease", "name");
+        await tab.Click("Export");
+        await tab.Sees("Exported 2 keys");
+        string export = await tab.EvaluateAsync<string>("exported");
+        Assert.Equal((await stage.Agent.Run("kv", "export", "expiring/")).Out, export);
+
+        (await stage.Agent.Api.Delete("/v1/kv/expiring/?recurse")).Expect(200);
+        await tab.ImportAsync(export);
+        await tab.Click("Import new keys");
+        await tab.Sees("Imported 2 keys");
+        JsonElement entries = (await stage.Agent.Api.Get("/v1/kv/expiring/?recurse")).Json;
+        Assert.Equal(("1h0m0s", false), (entries[0].GetProperty("TTL").GetString(), entries[1].TryGetProperty("TTL", out _)));
+    }
+
+    [BrowserFact]
     public async Task Undo_restores_the_keys_that_no_other_client_wrote()
     {
         await stage.Keys(("partly/a", "1"), ("partly/b", "2"), ("partly/c", "3"));
@@ -182,6 +203,7 @@ public sealed class BulkTests(Stage stage, GuardedStage guarded) : IClassFixture
     [InlineData("[null]")]
     [InlineData("""[{"key":"a","value":"not Base64!"}]""")]
     [InlineData("""[{"key":"a","flags":-1}]""")]
+    [InlineData("""[{"key":"a","ttl":60}]""")]
     public async Task File_that_is_no_export_is_rejected_with_the_expected_format(string text)
     {
         await using Tab tab = await stage.OpenAsync("dc1/kv/");

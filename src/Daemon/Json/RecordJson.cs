@@ -26,7 +26,7 @@ namespace Consul.Fast.Daemon.Json;
 [JsonWriters(typeof(AutoConfigResponse))]
 [JsonWriters(typeof(UsageReport), typeof(CatalogSummary))]
 [JsonWriters(typeof(MigrationReport), typeof(KvDiffReport), typeof(NewTokenBody))]
-[JsonWriters(typeof(KvHistoryRule), typeof(KvVersion), typeof(KvRollbackResult))]
+[JsonWriters(typeof(KvHistoryRule), typeof(KvVersion), typeof(KvRollbackResult), typeof(KvExportEntry))]
 [JsonWriters(typeof(Intention), typeof(IntentionQueryCheckResponse), typeof(GatewayService), typeof(TopologySummary))]
 [JsonWriters(typeof(PeeringResponse), typeof(PeeringHealth), typeof(ResolvedExportedService), typeof(PeeringToken))]
 [JsonWriters(typeof(PeeringGenerateTokenRequest), typeof(PeeringGenerateTokenResponse), typeof(PeeringEstablishRequest))]

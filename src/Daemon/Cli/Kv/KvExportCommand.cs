@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Daemon.Json;
 
 namespace Consul.Fast.Daemon.Cli.Kv;
 
@@ -14,8 +15,8 @@ internal sealed class KvExportCommand : KvCommand
     protected override string Usage => """
         Usage: consul-fast kv export [KEY_OR_PREFIX]
 
-          Prints a JSON array with the name, flags and Base64 value of every key that
-          starts with the argument, or of all keys. It omits locks, TTLs, history, and
+          Prints a JSON array with the name, flags, Base64 value and any TTL of every key
+          that starts with the argument, or of all keys. It omits locks, history, and
           keys that the token may not read. "kv import" reads this format.
 
           The exit code is 1 if ACLs hide all keys.
@@ -57,14 +58,7 @@ internal sealed class KvExportCommand : KvCommand
         using var json = new Utf8JsonWriter(output, CliJson.Indented('\t', 1));
         json.WriteStartArray();
         foreach (KvPair pair in pairs)
-        {
-            json.WriteStartObject();
-            json.WriteString("key", pair.Key);
-            json.WriteNumber("flags", pair.Flags);
-            json.WriteBase64String("value", pair.Value);
-            json.WriteEndObject();
-        }
-
+            RecordJson.Write(json, new KvExportEntry(pair.Key, pair.Flags, Convert.ToBase64String(pair.Value), pair.Ttl));
         json.WriteEndArray();
     }
 }

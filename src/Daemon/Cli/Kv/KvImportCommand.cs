@@ -1,7 +1,9 @@
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Storage.Commands;
 
 namespace Consul.Fast.Daemon.Cli.Kv;
 
@@ -21,11 +23,12 @@ internal sealed class KvImportCommand : KvCommand
 
           Writes the keys of a JSON array from "kv export". DATA is the JSON itself,
           @FILE, or - for standard input. Keys with the same names are overwritten, and
-          all others stay.
+          all others stay. A key's TTL starts again. Consul has no TTLs, so a warning names
+          each key that becomes permanent there.
 
-          All names and the Base64 of all values are checked first. The keys are then
-          written one by one, so a failed write, as of a value that is too large, leaves
-          the earlier ones in place.
+          All names, TTLs and the Base64 of all values are checked first. The keys are
+          then written one by one, so a failed write, as of a value that is too large,
+          leaves the earlier ones in place.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
@@ -49,7 +52,12 @@ internal sealed class KvImportCommand : KvCommand
                 return context.Fail($"Error! Entry {i + 1} {invalid}. Nothing was imported.");
             if (!JsonBase64.TryDecode(entries[i].Value, out values[i], out error))
                 return context.Fail($"Error base 64 decoding value for key {entries[i].Key}: {error}\nNothing was imported.");
+            if (entries[i].Ttl.Length > 0 && KvTtl.Parse(KvsOp.Set, entries[i].Ttl, out _) is { } invalidTtl)
+                return context.Fail($"Error! Entry {i + 1}: {invalidTtl}. Nothing was imported.");
         }
+
+        if (await WarnOfIgnoredTtlsAsync(client, entries, context) is { } unknown)
+            return context.Fail($"Error! Failed checking whether the agent supports TTLs: {unknown}\nNothing was imported.");
 
         int done = 0;
         Task<string?> importing = ImportAllAsync();
@@ -73,10 +81,21 @@ internal sealed class KvImportCommand : KvCommand
         : $"/{key}".Contains("//", StringComparison.Ordinal) || key.Split('/').Any(static part => part is "." or "..")
             ? $"has the key {GoText.Quote(key)}, which begins with \"/\" or has an empty, \".\" or \"..\" part" : null;
 
+    /// <summary>Names the keys whose TTL the agent will ignore. Returns an error if that cannot be determined, otherwise null.</summary>
+    private async Task<string?> WarnOfIgnoredTtlsAsync(ConsulClient client, List<KvImportEntry> entries, CommandContext context)
+    {
+        List<KvImportEntry> expiring = entries.FindAll(static entry => entry.Ttl.Length > 0);
+        RpcResult<bool> supported = expiring.Count > 0 ? await SupportsTtlAsync(client) : true;
+        if (supported.Error is not null || supported.Value) return supported.Error;
+        foreach (KvImportEntry entry in expiring)
+            context.Error.WriteLine($"Warning: the agent does not support TTLs, so {GoText.Quote(FullKey(entry.Key))} becomes permanent");
+        return null;
+    }
+
     private async Task<string?> ImportAsync(ConsulClient client, KvImportEntry entry, byte[] value, CommandContext context)
     {
         string key = FullKey(entry.Key);
-        var query = new QueryText().AddIf(entry.Flags != 0, "flags", entry.Flags.ToString());
+        var query = new QueryText().AddIf(entry.Flags != 0, "flags", entry.Flags.ToString()).AddIf(entry.Ttl.Length > 0, "ttl", entry.Ttl);
         Reply reply = await client.PutAsync(GetPath(key), query, new ByteArrayContent(value));
         if (reply.Error is not null) return $"Error! Failed writing data for key {key}: {reply.Error}";
         context.Out.WriteLine($"Imported: {TerminalText.Escape(key)}");

@@ -5,7 +5,8 @@ namespace Consul.Fast.Daemon.Cli.Kv;
 
 /// <summary>One entry in the input of <c>kv import</c>.</summary>
 /// <param name="Value">The base64-encoded value.</param>
-internal readonly record struct KvImportEntry(string Key, ulong Flags, string Value)
+/// <param name="Ttl">Empty for a permanent key.</param>
+internal readonly record struct KvImportEntry(string Key, ulong Flags, string Value, string Ttl)
 {
     private const string TypeName = "impexp.Entry";
 
@@ -38,7 +39,7 @@ internal readonly record struct KvImportEntry(string Key, ulong Flags, string Va
         error = item.ValueKind == JsonValueKind.Object ? "" : Mismatch(item, TypeName);
         if (error.Length > 0) return false;
         JsonFields fields = new JsonFields(item, "Entry").Lenient();
-        entry = new KvImportEntry(fields.String("key"), fields.UInt64("flags"), fields.String("value"));
+        entry = new KvImportEntry(fields.String("key"), fields.UInt64("flags"), fields.String("value"), fields.String("ttl"));
         fields.String("namespace");
         error = fields.Finish() ?? "";
         return error.Length == 0;

@@ -59,7 +59,9 @@ internal sealed class KvPutCommand : KvCommand
         if (Conflict() is { } conflict) return context.Fail(conflict);
         using ConsulClient? client = Connect(context);
         if (client is null) return ExitCode.Error;
-        if (_ttl.Value.Length > 0 && await CheckTtlSupportAsync(client) is { } unsupported) return context.Fail(unsupported);
+        RpcResult<bool> supported = _ttl.Value.Length > 0 ? await SupportsTtlAsync(client) : true;
+        if (supported.Error is { } failure) return context.Fail($"Error! Failed writing data: {failure}");
+        if (!supported.Value) return context.Fail("Error! The agent does not support -ttl; upgrade it");
         Reply reply = key.StartsWith('/')
             ? Reply.Unreachable($"Invalid key. Key must not begin with a '/': {key}")
             : await client.PutAsync(GetPath(key), Query(), new ByteArrayContent(data));
@@ -77,19 +79,6 @@ internal sealed class KvPutCommand : KvCommand
         if (_modifyIndex.Value != 0 && !_cas.Value) return "Error! Cannot specify -modify-index without -cas!";
         int kinds = (_cas.Value ? 1 : 0) + (_acquire.Value ? 1 : 0) + (_release.Value ? 1 : 0);
         return kinds > 1 ? "Error! Only one of -cas, -acquire and -release may be given" : null;
-    }
-
-    /// <summary>An older agent would ignore the <c>ttl</c> parameter, but it rejects the unknown field in a transaction.</summary>
-    private static async Task<string?> CheckTtlSupportAsync(ConsulClient client)
-    {
-        byte[] probe = """[{"KV":{"Verb":"check-not-exists","Key":"ttl","TTL":""}}]"""u8.ToArray();
-        Reply reply = await client.PutAsync("/v1/txn", new QueryText(), new ByteArrayContent(probe));
-        return reply.Status switch
-        {
-            200 or 409 => null,
-            400 => "Error! The agent does not support -ttl; upgrade it",
-            _ => $"Error! Failed writing data: {reply.Error}",
-        };
     }
 
     private QueryText Query()

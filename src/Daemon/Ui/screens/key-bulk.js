@@ -13,7 +13,7 @@ const careful = 20;
 
 /** Downloads the entries in the "kv export" format. */
 function exported(entries, name) {
-  const all = entries.map(({ Key, Flags, Value }) => ({ key: Key, flags: Flags, value: Value ?? '' }));
+  const all = entries.map(({ Key, Flags, Value, TTL }) => ({ key: Key, flags: Flags, value: Value ?? '', ttl: TTL }));
   download(`${name.replaceAll('/', '-').replace(/-$/, '') || 'keys'}.json`, [`${stringify(all, '\t')}\n`], 'application/json');
 }
 
@@ -47,8 +47,9 @@ export async function deleteKeys(dc, names, folder) {
 /** Returns the entries of a text in the "kv export" format, or null. As in "kv import", the last entry for a key takes precedence. */
 function parseExport(text) {
   try {
-    const all = parse(text).map(({ key, flags, value }) => ({ Key: key, Flags: flags ?? 0, Value: value ?? '' }));
+    const all = parse(text).map(({ key, flags, value, ttl }) => ({ Key: key, Flags: flags ?? 0, Value: value ?? '', TTL: ttl || undefined }));
     if (!all.every(({ Key, Flags, Value }) => typeof Key === 'string' && Key && typeof Value === 'string' && /^\d+$/.test(Flags) && BigInt(`${Flags}`) < 2n ** 64n)) return null;
+    if (all.some(({ TTL }) => TTL && typeof TTL !== 'string')) return null;
     return [...new Map(all.map(entry => [entry.Key, { ...entry, Value: btoa(atob(entry.Value)) }])).values()];
   } catch {
     return null;
@@ -58,12 +59,11 @@ function parseExport(text) {
 /** Previews the changes of a file before applying them. */
 export async function importKeys(dc, file) {
   const wanted = parseExport(await file.text());
-  if (!wanted) return changed(`${file.name} is not a KV export. It must be a JSON array of objects with a "key", a "value" in Base64, and optionally numeric "flags".`);
+  if (!wanted) return changed(`${file.name} is not a KV export. It must be a JSON array of objects with a "key", a "value" in Base64, and optionally numeric "flags" and a "ttl" such as "1h".`);
   const prefixes = [...new Set(wanted.map(({ Key }) => Key.slice(0, Key.indexOf('/') + 1) || Key))];
   const known = new Map((await readEach(prefixes, prefix => readTree(dc, prefix))).flat().map(entry => [entry.Key, entry]));
   const fresh = wanted.filter(({ Key }) => !known.has(Key));
-  // An export has no TTLs, so a TTL alone is no difference.
-  const other = wanted.filter(entry => known.has(entry.Key) && !holds({ ...known.get(entry.Key), TTL: undefined }, entry));
+  const other = wanted.filter(entry => known.has(entry.Key) && !holds(known.get(entry.Key), entry));
   const unreadable = fresh.map(({ Key }) => Key).filter(key => !addressable(key));
   const chosen = await openDialog('Import keys', close => [
     h('h2', {}, `Import ${file.name} into ${dc}?`),

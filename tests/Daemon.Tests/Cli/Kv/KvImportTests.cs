@@ -25,12 +25,36 @@ public sealed class KvImportTests
     [InlineData("""[{"key":"a"},{"value":"dg=="}]""", "Entry 2 has no key")]
     [InlineData("""[{"key":"a/"},{"key":"/b"}]""", "Entry 2 has the key \"/b\"")]
     [InlineData("""[{"key":".a"},{"key":"a/../b"}]""", "Entry 2 has the key")]
+    [InlineData("""[{"key":"a"},{"key":"b","ttl":"60"}]""", "Entry 2: Invalid TTL \"60\"")]
     public async Task Import_writes_nothing_if_a_later_entry_is_invalid(string data, string error)
     {
         using var agent = new StubAgent { Otherwise = (200, "true") };
         CliRun run = await agent.Run("kv", "import", data);
         Assert.Equal((1, 0), (run.Exit, agent.Requests.Count));
         Assert.Contains(error, run.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(200, "")]
+    [InlineData(409, "")]
+    [InlineData(400, "Warning: the agent does not support TTLs, so \"p/a\" becomes permanent\n")]
+    public async Task Exported_TTL_is_imported_or_reported(int probeStatus, string warning)
+    {
+        using StubAgent agent = new StubAgent { Otherwise = (200, "true") }
+            .Respond("GET /v1/kv/?recurse=", """[{"Key":"a","TTL":"1h0m0s"},{"Key":"b"}]""")
+            .Respond("PUT /v1/txn", "{}", probeStatus);
+        string export = (await agent.Run("kv", "export")).Out;
+        Assert.Equal("""[{"key":"a","flags":0,"value":"","ttl":"1h0m0s"},{"key":"b","flags":0,"value":""}]""", string.Concat(export.Split()));
+        Assert.Equal(new CliRun(0, "Imported: p/a\nImported: p/b\n", warning), await agent.Run("kv", "import", "-prefix=p", export));
+        Assert.Equal(["PUT /v1/kv/p/a?ttl=1h0m0s", "PUT /v1/kv/p/b"], agent.Requests[^2..]);
+    }
+
+    [Fact]
+    public async Task Import_writes_nothing_if_TTL_support_is_unknown()
+    {
+        using StubAgent agent = new StubAgent { Otherwise = (200, "true") }.Respond("PUT /v1/txn", "No cluster leader", 500);
+        CliRun run = await agent.Run("kv", "import", """[{"key":"a"},{"key":"b","ttl":"1h"}]""");
+        Assert.Equal((1, ""), (run.Exit, run.Out));
     }
 
     [Fact]
