@@ -4,18 +4,26 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Consensus.Tests.Fakes;
 
-/// <summary>Several Raft nodes in one process, backed by fakes.</summary>
-internal sealed class MemoryCluster(params string[] ids) : IAsyncDisposable
+/// <summary>Several Raft nodes in one process, backed by fakes, in virtual time.</summary>
+internal sealed class MemoryCluster : IAsyncDisposable
 {
-    private readonly TimerWheel _timers = new();
+    private readonly TimerWheel _timers;
     private readonly Dictionary<string, Server> _servers = [];
+
+    public MemoryCluster(params string[] ids)
+    {
+        Ids = ids;
+        Clock = new RaftClock(() => Network.HasMessagesInFlight);
+        _timers = new TimerWheel(Clock.Time);
+    }
 
     public MemoryNetwork Network { get; } = new();
 
-    public IReadOnlyList<string> Ids => ids;
+    public RaftClock Clock { get; }
 
-    /// <summary>By default, the lease is the longest permitted, so that a short stall of the machine does not depose the leader.</summary>
-    public RaftTimings Timings { get; init; } = RaftTimings.ForMultiplier(1) with { LeaderLease = TimeSpan.FromSeconds(1) };
+    public IReadOnlyList<string> Ids { get; }
+
+    public static RaftTimings Timings { get; } = RaftTimings.ForMultiplier(1) with { LeaderLease = TimeSpan.FromSeconds(1) };
 
     public SnapshotPolicy Snapshots { get; init; } = new(TimeSpan.FromHours(1), 1_000_000, 0);
 
@@ -36,7 +44,7 @@ internal sealed class MemoryCluster(params string[] ids) : IAsyncDisposable
 
     public async Task StartAllAsync()
     {
-        foreach (string id in ids) await StartAsync(id);
+        foreach (string id in Ids) await StartAsync(id);
     }
 
     /// <summary>Starts a server, or restarts it with its existing stores.</summary>
@@ -54,10 +62,11 @@ internal sealed class MemoryCluster(params string[] ids) : IAsyncDisposable
             Seed = id[0],
         };
         server.Node = new RaftNode(
-            Configure?.Invoke(options) ?? options, server.Log, server.Snapshots, server.Machine, _timers, TimeProvider.System, NullLogger.Instance,
-            Network.Connect(id, server.Log, server.Snapshots));
+            Configure?.Invoke(options) ?? options, server.Log, server.Snapshots, server.Machine, _timers, Clock.Time,
+            NullLogger.Instance, Network.Connect(id, server.Log, server.Snapshots));
         _servers[id] = server;
-        await server.Node.StartAsync(bootstrap ? First ?? CoreFixture.Cluster([.. ids]) : null);
+        await server.Node.StartAsync(bootstrap ? First ?? CoreFixture.Cluster([.. Ids]) : null);
+        Clock.Follow(id, server.Node);
     }
 
     public async Task StopAsync(string id)
@@ -69,7 +78,7 @@ internal sealed class MemoryCluster(params string[] ids) : IAsyncDisposable
     /// <summary>Waits for a leader that has a quorum and returns its ID.</summary>
     public async Task<string> LeaderAsync(params string[] among)
     {
-        IEnumerable<string> candidates = among.Length == 0 ? ids : among;
+        IEnumerable<string> candidates = among.Length == 0 ? Ids : among;
         string? leader = null;
         await Until.True(() =>
         {
@@ -92,7 +101,7 @@ internal sealed class MemoryCluster(params string[] ids) : IAsyncDisposable
     /// <summary>Waits until the servers have applied the given number of commands, and asserts that the commands are identical.</summary>
     public async Task ConvergeAsync(int count, params string[] among)
     {
-        string[] of = among.Length == 0 ? [.. ids] : among;
+        string[] of = among.Length == 0 ? [.. Ids] : among;
         await Until.True(
             () => of.All(id => this[id].Machine.Applied.Count == count),
             "all servers to apply every command");
@@ -101,7 +110,9 @@ internal sealed class MemoryCluster(params string[] ids) : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        Clock.Resume();
         foreach (Server server in _servers.Values) await server.Node.DisposeAsync();
+        await Clock.DisposeAsync();
         _timers.Dispose();
     }
 

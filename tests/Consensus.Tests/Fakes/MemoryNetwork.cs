@@ -10,6 +10,9 @@ internal sealed class MemoryNetwork
     private readonly ConcurrentDictionary<string, IRaftInbox> _inboxes = new();
     private readonly ConcurrentDictionary<string, bool> _cutOff = new();
     private readonly ConcurrentQueue<(string From, string To, RaftRequest Request)> _sent = new();
+    private int _inFlight;
+
+    public bool HasMessagesInFlight => Volatile.Read(ref _inFlight) > 0;
 
     /// <summary>Everything that was sent, in order.</summary>
     public IReadOnlyCollection<(string From, string To, RaftRequest Request)> Sent => _sent;
@@ -33,6 +36,16 @@ internal sealed class MemoryNetwork
 
     private bool Reaches(string from, string to) => !_cutOff.ContainsKey(from) && !_cutOff.ContainsKey(to);
 
+    private void Post(Action deliver)
+    {
+        Interlocked.Increment(ref _inFlight);
+        ThreadPool.QueueUserWorkItem(_ =>
+        {
+            deliver();
+            Interlocked.Decrement(ref _inFlight);
+        });
+    }
+
     private sealed class Transport(MemoryNetwork network, string id, ILogStore log, ISnapshotStore snapshots) : IRaftTransport
     {
         private IRaftInbox? _inbox;
@@ -46,7 +59,7 @@ internal sealed class MemoryNetwork
         public void Send(PeerRequest request)
         {
             network._sent.Enqueue((id, request.Peer.Id, request.Request));
-            ThreadPool.QueueUserWorkItem(_ => Deliver(request.Peer.Id, request.Request));
+            network.Post(() => Deliver(request.Peer.Id, request.Request));
         }
 
         private void Deliver(string peer, RaftRequest request)
@@ -85,7 +98,7 @@ internal sealed class MemoryNetwork
 
     private sealed class ReplyPath(MemoryNetwork network, IRaftInbox inbox, string to, string from, RaftRequest request) : IRaftReply
     {
-        public void Reply(RaftResponse response, string? error = null) => ThreadPool.QueueUserWorkItem(_ =>
+        public void Reply(RaftResponse response, string? error = null) => network.Post(() =>
         {
             if (error is not null) network.Errors.Enqueue(error);
             if (network.Reaches(from, to) && error is null) inbox.OnResponse(from, CoreFixture.Address(from), request, response);

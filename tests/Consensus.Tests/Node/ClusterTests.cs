@@ -14,9 +14,11 @@ public class ClusterTests
         Assert.Null(await cluster[first].Node.VerifyLeaderAsync());
         await cluster.ConvergeAsync(200);
 
+        cluster.Clock.Pause();
         cluster.Network.CutOff(first);
         // A write that only the old leader has is lost when it loses leadership.
         ValueTask<ProposalResult> lost = cluster[first].Node.ProposeAsync(SingleServer.Command("lost"));
+        cluster.Clock.Resume();
         string[] rest = [.. cluster.Ids.Where(id => id != first)];
         string second = await cluster.LeaderAsync(rest);
         Assert.Null((await cluster[second].Node.ProposeAsync(SingleServer.Command("after"))).Error);

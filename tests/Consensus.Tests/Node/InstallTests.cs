@@ -86,10 +86,7 @@ public class InstallTests
     [Trait("Suite", "Long")]
     public async Task Heartbeats_are_acknowledged_and_no_election_starts_during_an_install()
     {
-        // Long timeouts: the leader must last for seconds, even on a machine that stalls for longer than the usual lease.
-        TimeSpan timeout = TimeSpan.FromSeconds(2);
-        await using MemoryCluster cluster = new("a", "b", "c") { Timings = new(timeout, timeout, timeout, TimeSpan.FromMilliseconds(50)) };
-        await cluster.StartAllAsync();
+        await using MemoryCluster cluster = await MemoryCluster.StartAsync("a", "b", "c");
         (string leader, string behind) = await LeaveBehindAsync(cluster);
         ulong term = cluster[leader].Status.Term;
         TaskCompletionSource open = new();
@@ -97,7 +94,8 @@ public class InstallTests
         cluster.Network.WrapSnapshot = state => held = new HeldStream(state, 20, open.Task);
         cluster.Network.Rejoin(behind);
         await Until.True(() => held is { Reached.IsCompleted: true });
-        long later = TimeProvider.System.GetTimestamp() + (long)(3 * timeout.TotalSeconds * TimeProvider.System.TimestampFrequency);
+        TimeProvider time = cluster.Clock.Time;
+        long later = time.GetTimestamp() + (long)(3 * MemoryCluster.Timings.Heartbeat.TotalSeconds * time.TimestampFrequency);
         // Wait for three heartbeat timeouts.
         await Until.True(() => cluster[behind].Status.LastContact > later);
         await cluster.ProposeAsync(leader, 10, "meanwhile");

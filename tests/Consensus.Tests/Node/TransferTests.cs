@@ -3,7 +3,7 @@ using Consul.Fast.Consensus.Tests.Fakes;
 
 namespace Consul.Fast.Consensus.Tests.Node;
 
-/// <summary>When leadership must move, and when it must not. Not run in parallel, because other tests would delay the heartbeats.</summary>
+/// <summary>When leadership must move, and when it must not.</summary>
 [Collection(nameof(AllocationTests))]
 public class TransferTests
 {
@@ -39,9 +39,12 @@ public class TransferTests
         string away = cluster.Ids.First(id => id != leader);
         cluster.Network.CutOff(away);
         await cluster.ProposeAsync(leader, 5, "missed");
+        cluster.Clock.Pause();
         ValueTask<string?> attempt = cluster[leader].Node.TransferLeadershipAsync(away);
         ValueTask<ProposalResult> held = cluster[leader].Node.ProposeAsync(SingleServer.Command("x"));
-        ProposalResult barrier = await cluster[leader].Node.BarrierAsync();
+        ValueTask<ProposalResult> heldBarrier = cluster[leader].Node.BarrierAsync();
+        cluster.Clock.Resume();
+        ProposalResult barrier = await heldBarrier;
         ProposalResult write = await held;
         Assert.Equal((null, null, write.Index + 1), (write.Error, barrier.Error, barrier.Index));
         Assert.Equal("leadership transfer timeout", await attempt);
@@ -56,11 +59,13 @@ public class TransferTests
         await using MemoryCluster cluster = await MemoryCluster.StartAsync("a", "b", "c");
         string leader = await cluster.LeaderAsync();
         await cluster.ProposeAsync(leader, 5);
+        cluster.Clock.Pause();
         cluster[leader].Log.HoldSyncs();
         ValueTask<ProposalResult> earlier = cluster[leader].Node.ProposeAsync(SingleServer.Command("earlier"));
         ValueTask<string?> transfer = cluster[leader].Node.TransferLeadershipAsync();
         ValueTask<ProposalResult> later = cluster[leader].Node.ProposeAsync(SingleServer.Command("later"));
         cluster[leader].Log.ReleaseSyncs();
+        cluster.Clock.Resume();
         Assert.Null((await earlier).Error);
         Assert.Null(await transfer);
         Assert.Equal(RaftErrors.NotLeader, (await later).Error);

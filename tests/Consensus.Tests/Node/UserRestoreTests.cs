@@ -66,10 +66,13 @@ public class UserRestoreTests
     {
         await using MemoryCluster cluster = await MemoryCluster.StartAsync("a", "b", "c");
         string leader = await cluster.LeaderAsync();
+        cluster.Clock.Pause();
         cluster.Network.CutOff(leader);
         cluster[leader].Log.HoldSyncs();
         ValueTask<ProposalResult> stuck = cluster[leader].Node.ProposeAsync(SingleServer.Command("stuck"));
-        Assert.Equal(RaftErrors.LeadershipLost, await RestoreAsync(cluster, leader, 5000, "r1"));
+        Task<string?> restore = RestoreAsync(cluster, leader, 5000, "r1");
+        cluster.Clock.Resume();
+        Assert.Equal(RaftErrors.LeadershipLost, await restore);
         cluster[leader].Log.ReleaseSyncs();
         Assert.NotNull((await stuck).Error);
         string second = await cluster.LeaderAsync([.. cluster.Ids.Where(id => id != leader)]);

@@ -18,7 +18,7 @@ public sealed class AddresseeTests : IDisposable
 
     private static readonly AppendRequest s_heartbeat = new(3, Sender, 0, 0, null, 0, 0, Heartbeat: true);
 
-    private readonly TimerWheel _timers = new();
+    private readonly TimerWheel _timers = new(new FakeTimeProvider());
 
     public void Dispose() => _timers.Dispose();
 

@@ -10,23 +10,31 @@ internal sealed class LiveCluster : IAsyncDisposable
 {
     private readonly ConcurrentDictionary<string, LiveServer> _servers = new();
     private readonly RaftTimings _timings;
+    private readonly RaftClock? _clock;
 
-    /// <summary>Uses the longest permitted lease, so that a stall of the machine does not depose the leader.</summary>
-    private LiveCluster(RaftTimings timings) => _timings = timings with { LeaderLease = timings.Heartbeat };
+    private LiveCluster(int multiplier, RaftClock? clock)
+    {
+        RaftTimings timings = RaftTimings.ForMultiplier(multiplier);
+        _timings = timings with { LeaderLease = timings.Heartbeat };
+        _clock = clock;
+        Timers = new TimerWheel(clock?.Time);
+    }
 
-    public TimerWheel Timers { get; } = new();
+    public TimerWheel Timers { get; }
 
     public ICollection<LiveServer> Servers => _servers.Values;
 
     public LiveServer Leader => _servers.Values.Single(static server => server.IsLeader);
 
-    public static Task<LiveCluster> StartAsync(params string[] ids) => StartAsync(2, ids);
+    /// <summary>Starts a cluster in virtual time.</summary>
+    public static Task<LiveCluster> StartAsync(params string[] ids) => StartAsync(new LiveCluster(1, new RaftClock()), tls: null, ids);
 
-    public static Task<LiveCluster> StartAsync(int multiplier, params string[] ids) => StartAsync(multiplier, tls: null, ids);
+    /// <summary>Starts a cluster with real timeouts, which a stall of the machine can exceed. Not for the default suite.</summary>
+    public static Task<LiveCluster> StartInRealTimeAsync(int multiplier, TlsSource? tls, params string[] ids) =>
+        StartAsync(new LiveCluster(multiplier, clock: null), tls, ids);
 
-    public static async Task<LiveCluster> StartAsync(int multiplier, TlsSource? tls, params string[] ids)
+    private static async Task<LiveCluster> StartAsync(LiveCluster cluster, TlsSource? tls, string[] ids)
     {
-        LiveCluster cluster = new(RaftTimings.ForMultiplier(multiplier));
         foreach (string id in ids)
         {
             cluster._servers[id] = new LiveServer(
@@ -35,6 +43,7 @@ internal sealed class LiveCluster : IAsyncDisposable
 
         ClusterConfiguration configuration = new([.. cluster._servers.Values.Select(static server => server.Server)]);
         foreach (LiveServer server in cluster._servers.Values) await server.Node.StartAsync(configuration);
+        foreach (string id in ids) cluster._clock?.Follow(id, cluster[id].Node);
         await cluster.LeaderAsync();
         return cluster;
     }
@@ -82,12 +91,14 @@ internal sealed class LiveCluster : IAsyncDisposable
             timings: _timings, ip: elsewhere ? Loopback.PrivateAddress() : stopped.Port.Ip);
         _servers[server.Id] = server;
         await server.Node.StartAsync();
+        _clock?.Follow(server.Id, server.Node);
         return server;
     }
 
     public async ValueTask DisposeAsync()
     {
         foreach (LiveServer server in _servers.Values) await server.DisposeAsync();
+        if (_clock is not null) await _clock.DisposeAsync();
         Timers.Dispose();
     }
 

@@ -11,7 +11,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Consensus.Tests.Transport;
 
-/// <summary>A Raft server on a real port; its stores outlive it.</summary>
+/// <summary>A Raft server on a real port, which uses the clock of its timers. Its stores outlive it.</summary>
 internal sealed class LiveServer : IAsyncDisposable
 {
     private readonly TimerWheel _timers;
@@ -44,7 +44,7 @@ internal sealed class LiveServer : IAsyncDisposable
             Timeout = TimeSpan.FromSeconds(2),
         });
         _port.Serve = connection => Transport.ServeAsync(connection);
-        Node = new RaftNode(Options, Log, Snapshots, Machine, timers, TimeProvider.System, _logger, Transport);
+        Node = new RaftNode(Options, Log, Snapshots, Machine, timers, timers.Time, _logger, Transport);
     }
 
     public string Id { get; }

@@ -6,7 +6,11 @@ using Consul.Fast.Net.Tls;
 
 namespace Consul.Fast.Consensus.Tests.Transport;
 
-/// <summary>Heartbeats, replication, elections and their timers work while no thread pool thread or socket thread is free.</summary>
+/// <summary>
+/// Heartbeats, replication, elections and their timers work while no thread pool thread or socket thread is free. The real timers are
+/// under test, so these tests cannot use virtual time.
+/// </summary>
+[Trait("Suite", "Long")]
 public sealed class SaturatedPoolTests
 {
     /// <summary>Timeouts that a loaded machine does not exceed.</summary>
@@ -34,11 +38,9 @@ public sealed class SaturatedPoolTests
     });
 
     [Fact]
-    [Trait("Suite", "Long")]
     public Task The_followers_replace_a_lost_leader() => OwnProcess.RunAsync(static () => ReplaceLeaderAsync());
 
     [Fact]
-    [Trait("Suite", "Long")]
     public Task The_followers_replace_a_lost_leader_on_the_portable_platform() => OwnProcess.RunAsync(static () =>
     {
         Environment.SetEnvironmentVariable(CurrentPlatform.Variable, "portable");
@@ -66,7 +68,7 @@ public sealed class SaturatedPoolTests
     private static async Task<LiveCluster> StartClusterAsync(TlsSource? tls = null)
     {
         BlockedSocketThread.Configure();
-        LiveCluster cluster = await LiveCluster.StartAsync(Multiplier, tls, "a", "b", "c");
+        LiveCluster cluster = await LiveCluster.StartInRealTimeAsync(Multiplier, tls, "a", "b", "c");
         await cluster.WriteAsync(0, 1);
         await cluster.ConvergeAsync(1);
         return cluster;

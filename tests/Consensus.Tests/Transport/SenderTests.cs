@@ -30,7 +30,7 @@ public sealed class SenderTests : IAsyncDisposable
         _receiving = Transports.New(_timers);
         ((IRaftTransport)_receiving).Start(_receiver);
         _port.Serve = connection => _receiving.ServeAsync(connection);
-        _sending = NewSender(TimeSpan.FromSeconds(20));
+        _sending = NewSender(TimeSpan.FromHours(1));
         _receiver.Handler = static request => request switch
         {
             AppendRequest append => new AppendResponse(append.Term, append.PrevIndex, Success: true),
@@ -128,7 +128,7 @@ public sealed class SenderTests : IAsyncDisposable
         byte[] data = new byte[(256 << 20) + 1];
         data[^1] = 7;
         Send(new AppendRequest(1, "a", 0, 0, [new LogEntry(1, 1, EntryType.Command, data)], 1, 0));
-        await RespondAsync(1);
+        await Until.True(() => !_sender.Responses.IsEmpty, "the response, after seconds of CPU time", TimeSpan.FromMinutes(3));
         LogEntry arrived = ((AppendRequest)_receiver.Requests.Single().Request).Entries![0];
         Assert.Equal((data.Length, 7), (arrived.Data.Length, arrived.Data.Span[^1]));
     }
@@ -191,7 +191,7 @@ public sealed class SenderTests : IAsyncDisposable
     [Fact]
     public async Task Unused_connections_are_closed()
     {
-        await RestartAsync(TimeSpan.FromSeconds(10), TimeSpan.FromMilliseconds(100));
+        await RestartAsync(Until.Deadline, TimeSpan.FromMilliseconds(100));
         Send(Heartbeat(1));
         Send(Entries(0, 1));
         await RespondAsync(2);

@@ -30,7 +30,7 @@ public sealed class SnapshotSendTests : IAsyncDisposable
         _receiving = Transports.New(_timers);
         ((IRaftTransport)_receiving).Start(_receiver);
         _port.Serve = connection => _receiving.ServeAsync(connection);
-        _sending = Transports.New(_timers, snapshots: _store, timeout: TimeSpan.FromSeconds(20));
+        _sending = Transports.New(_timers, snapshots: _store, timeout: Until.Deadline);
         ((IRaftTransport)_sending).Start(_sender);
         _receiver.Handler = static request => new AppendResponse(request.Term, 0, Success: true);
     }

@@ -23,7 +23,7 @@ internal static class Transports
             Peers = peers ?? new TestPeerPolicy(""),
             Timers = timers,
             Logger = NullLogger.Instance,
-            Timeout = timeout ?? TimeSpan.FromSeconds(10),
+            Timeout = timeout ?? Until.Deadline,
             IdleLimit = idle ?? TimeSpan.FromSeconds(30),
         });
 }
