@@ -6,6 +6,9 @@ namespace Consul.Fast.Tests.Harness;
 /// <summary>A running agent with its ports and directory. Disposing it always kills the process and removes the directory.</summary>
 internal sealed class Agent : IDisposable
 {
+    /// <summary>A JIT-compiled agent needs seconds of CPU time to start, which can take minutes on a loaded machine.</summary>
+    private static readonly TimeSpan s_startDeadline = TimeSpan.FromMinutes(3);
+
     private readonly AgentOptions _options;
     private readonly string _folder;
     private readonly int[] _ports;
@@ -148,7 +151,8 @@ internal sealed class Agent : IDisposable
         try
         {
             await Until.True(
-                () => _process!.HasExited ? throw new InvalidOperationException("The agent ended.") : Api.HasLeader(), "a leader");
+                () => _process!.HasExited ? throw new InvalidOperationException("The agent ended.") : Api.HasLeader(), "a leader",
+                s_startDeadline);
         }
         catch (Exception ex) when (ex is TimeoutException or InvalidOperationException)
         {

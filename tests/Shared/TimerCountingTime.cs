@@ -6,7 +6,9 @@ namespace Consul.Fast.Tests;
 /// </summary>
 internal sealed class TimerCountingTime : FakeTimeProvider
 {
-    private int _pending;
+    private int _pending, _created;
+
+    public int CreatedTimers => Volatile.Read(ref _created);
 
     public int PendingTimers => Volatile.Read(ref _pending);
 
@@ -14,6 +16,7 @@ internal sealed class TimerCountingTime : FakeTimeProvider
     {
         var timer = new CountedTimer(this, () => callback(state));
         timer.Change(dueTime, period);
+        Interlocked.Increment(ref _created);
         return timer;
     }
 

@@ -29,6 +29,9 @@ internal sealed record HttpOptions
     /// <summary>Null to read all request bodies immediately.</summary>
     public BodyQueue? Bodies { get; init; }
 
+    /// <summary>The clock for the timeouts of TLS handshakes and request heads.</summary>
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
     public ApiVersion ApiVersion { get; init; } = ApiVersion.V110;
 
     public NodeConfig Node { get; init; } = new();

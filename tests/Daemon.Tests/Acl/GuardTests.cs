@@ -164,15 +164,11 @@ public sealed class GuardTests(ITestOutputHelper output)
         Assert.Equal(403, (await agent.SendAsync("GET", "/v1/kv/k", null, secret)).Status);
     }
 
-    /// <summary>A key read with a token allocates nothing and is barely slower than a read without ACLs.</summary>
     [Fact]
     public async Task Key_read_with_a_token_allocates_nothing()
     {
         await using GuardedAgent agent = await GuardedAgent.StartAsync();
-        await agent.ManageAsync("PUT", "/v1/kv/k", "v");
-        string secret = await agent.SecretAsync(Grant.Rules("key=k:read key=a*:write key=k/*:deny"));
-        byte[] key = Encoding.UTF8.GetBytes("k");
-        var request = new KeyRequest { Key = key, Token = secret };
+        KeyRequest request = await PrepareKeyReadAsync(agent);
         Func<KeyRequest, ValueTask<RpcResult<KvRow?>>> read = agent.Server.Local.Bind(KvsMethods.Get);
         Allocations.AssertNone(() =>
         {
@@ -183,6 +179,15 @@ public sealed class GuardTests(ITestOutputHelper output)
                 Assert.NotNull(running.Result.Value);
             }
         });
+    }
+
+    [Fact]
+    [Trait("Suite", "Long")]
+    public async Task Key_read_with_a_token_is_barely_slower_than_a_read_without_ACLs()
+    {
+        await using GuardedAgent agent = await GuardedAgent.StartAsync();
+        KeyRequest request = await PrepareKeyReadAsync(agent);
+        Func<KeyRequest, ValueTask<RpcResult<KvRow?>>> read = agent.Server.Local.Bind(KvsMethods.Get);
         double each = Measure(200_000, () => Take(read(request)));
         await using TestServer open = await TestServer.StartAsync();
         await open.PutAsync("/v1/kv/k", "v");
@@ -193,6 +198,7 @@ public sealed class GuardTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Suite", "Long")]
     public void Long_list_is_filtered_fast()
     {
         CheckServiceNode[] rows = [.. Enumerable.Range(0, 1000).Select(static i =>
@@ -201,6 +207,13 @@ public sealed class GuardTests(ITestOutputHelper output)
         double each = Measure(2_000, () => Assert.Equal(999, new ReplyFilter(authorizer, NullLogger.Instance).Instances(rows).Count));
         output.WriteLine($"1000 instances: {each:f1} us");
         Assert.True(each < 1_000, $"filtering takes {each} us");
+    }
+
+    private static async Task<KeyRequest> PrepareKeyReadAsync(GuardedAgent agent)
+    {
+        await agent.ManageAsync("PUT", "/v1/kv/k", "v");
+        string secret = await agent.SecretAsync(Grant.Rules("key=k:read key=a*:write key=k/*:deny"));
+        return new KeyRequest { Key = Encoding.UTF8.GetBytes("k"), Token = secret };
     }
 
     private static void Take(ValueTask<RpcResult<KvRow?>> running) => Assert.True(running.IsCompletedSuccessfully);

@@ -163,7 +163,7 @@ public sealed partial class AgentNodeEndpointTests : IAsyncLifetime
             for (int i = 0; i < 2000; i++) Hello(logger, much);
         }
 
-        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+        using var deadline = new CancellationTokenSource(Until.Deadline);
         string line = Encoding.UTF8.GetString(await warnings.Lines.ReadAsync(deadline.Token));
         Assert.Matches("agent: Dropped logs during monitor request: dropped_count=[1-9][0-9]*\n", line);
     }

@@ -93,10 +93,7 @@ internal sealed class CheckHarness : ICheckNotifier, IAliasSource, IDisposable
         }
     }
 
-    /// <summary>
-    /// Waits for a specific result of a running check. Use it with short timeouts, which can interrupt a run at an earlier step than the
-    /// test intends.
-    /// </summary>
+    /// <summary>Waits for a specific result of a running check.</summary>
     public Task ExpectAsync(CheckResult expected) =>
         Until.True(() => _results.Contains(expected), () => $"{expected}, not {_results.LastOrDefault()}");
 

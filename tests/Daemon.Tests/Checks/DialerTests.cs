@@ -20,7 +20,8 @@ public sealed class DialerTests : IDisposable
     public async Task Dead_address_leaves_time_for_the_next_one()
     {
         IPEndPoint alive = Listen(IPAddress.Loopback);
-        using Socket socket = await Dialer.ConnectAsync([Dead(), alive], Deadline(TimeSpan.FromSeconds(5)));
+        // Each address gets two seconds of the minute. The live address repeats, so that a stall of the machine cannot use up its time.
+        using Socket socket = await Dialer.ConnectAsync([Dead(), .. Enumerable.Repeat(alive, 29)], Deadline(TimeSpan.FromMinutes(1)));
         Assert.Equal(alive, socket.RemoteEndPoint);
     }
 

@@ -15,6 +15,7 @@ public sealed class HttpCheckTests : IAsyncLifetime, IDisposable
     private HttpTestServer _server = null!;
     private string _seen = "";
     private int _loops;
+    private volatile bool _isHanging;
 
     public async ValueTask InitializeAsync() => _server = await HttpTestServer.StartAsync(routes =>
     {
@@ -43,9 +44,10 @@ public sealed class HttpCheckTests : IAsyncLifetime, IDisposable
             exchange.Text(404, exchange.RawTarget);
             return default;
         });
-        routes.Add("/slow", "GET", static async exchange =>
+        routes.Add("/slow", "GET", async exchange =>
         {
-            await Task.Delay(TimeSpan.FromSeconds(30), exchange.Aborted).ContinueWith(static _ => { }, TaskScheduler.Default);
+            _isHanging = true;
+            await Task.Delay(Timeout.Infinite, exchange.Aborted).ContinueWith(static _ => { }, TaskScheduler.Default);
             exchange.Empty();
         });
     });
@@ -155,14 +157,15 @@ public sealed class HttpCheckTests : IAsyncLifetime, IDisposable
     public async Task Timeout_is_critical()
     {
         string url = Url("/slow");
-        var check = new HttpCheck(
-            _harness.Environment,
-            new CheckType { CheckId = "c", Http = url, IntervalNs = 20 * GoDuration.Millisecond, TimeoutNs = 200 * GoDuration.Millisecond });
-        check.Start();
-        await _harness.ExpectAsync(
-            new CheckResult("c", "critical", $"Get \"{url}\": context deadline exceeded (Client.Timeout exceeded while awaiting headers)"));
-        check.Stop();
-        Assert.All(_harness.Results, static result => Assert.Equal("critical", result.Status));
+        var time = new FakeTimeProvider();
+        using var harness = new CheckHarness(time);
+        var type = new CheckType { CheckId = "c", Http = url, IntervalNs = 20 * GoDuration.Millisecond, TimeoutNs = GoDuration.Hour };
+        Task<CheckResult> running = harness.RunOnceAsync(new HttpCheck(harness.Environment, type));
+        await time.AdvanceUntil(TimeSpan.FromMilliseconds(100), () => _isHanging);
+        time.Advance(TimeSpan.FromMinutes(61));
+        Assert.Equal(
+            new CheckResult("c", "critical", $"Get \"{url}\": context deadline exceeded (Client.Timeout exceeded while awaiting headers)"),
+            await running);
     }
 
     [Fact]

@@ -37,7 +37,7 @@ public sealed class IssuerDownloadTests : IDisposable
             CheckId = "c",
             TlsSkipVerify = skipVerify,
             IntervalNs = 20 * GoDuration.Millisecond,
-            TimeoutNs = 5 * GoDuration.Second,
+            TimeoutNs = GoDuration.ToNanoseconds(Until.Deadline),
         };
         IRunningCheck check = kind switch
         {

@@ -56,20 +56,15 @@ public sealed class ScriptCheckTests : IDisposable
     public async Task Timeout_kills_the_whole_process_group()
     {
         string mark = Path.Combine(Path.GetTempPath(), Guid.NewGuid().ToString());
-        string script = $"sleep 300 & echo $! >> {mark}; echo started; sleep 300";
-        ScriptCheck check = Create(TimeSpan.FromMilliseconds(300), "/bin/sh", "-c", script);
-        check.Start();
-        try
-        {
-            await _harness.ExpectAsync(new CheckResult("c", "critical", "Timed out (300ms) running check\n\nstarted\n"));
-            int grandchild = int.Parse(File.ReadLines(mark).First());
-            await Until.True(() => !IsRunning(grandchild), "the grandchild ends");
-        }
-        finally
-        {
-            check.Stop();
-        }
-
+        string script = $"echo started; sleep 300 & echo $! > {mark}.new; mv {mark}.new {mark}; sleep 300";
+        var time = new FakeTimeProvider();
+        using var harness = new CheckHarness(time);
+        Task<CheckResult> running = harness.RunOnceAsync(Create(harness, "c", TimeSpan.FromHours(1), "/bin/sh", "-c", script));
+        await time.AdvanceUntil(TimeSpan.FromMilliseconds(100), () => File.Exists(mark));
+        time.Advance(TimeSpan.FromMinutes(61));
+        Assert.Equal(new CheckResult("c", "critical", "Timed out (1h0m0s) running check\n\nstarted\n"), await running);
+        int grandchild = int.Parse(File.ReadAllText(mark));
+        await Until.True(() => !IsRunning(grandchild), "the grandchild ends");
         File.Delete(mark);
     }
 

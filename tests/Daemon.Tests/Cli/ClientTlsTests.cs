@@ -10,7 +10,7 @@ namespace Consul.Fast.Daemon.Tests.Cli;
 /// <summary>Tests the CLI against a server that requires a client certificate.</summary>
 public sealed class ClientTlsTests
 {
-    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan s_limit = Until.Deadline;
 
     [Fact]
     public async Task Client_certificate_is_sent_with_its_chain()

@@ -9,6 +9,7 @@ public sealed class AgentHealthEndpointTests
 {
     /// <summary>With this many instances and checks, scanning all checks for each instance would take many seconds.</summary>
     [Fact]
+    [Trait("Suite", "Long")]
     public async Task Health_of_thousands_of_instances_is_returned_quickly()
     {
         const int Instances = 6000;

@@ -8,7 +8,7 @@ namespace Consul.Fast.Daemon.Tests.Http;
 
 public sealed class HttpConnectionListenerTests
 {
-    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Deadline = Until.Deadline;
 
     [Fact]
     public async Task Connections_reset_in_the_backlog_do_not_block_the_next()

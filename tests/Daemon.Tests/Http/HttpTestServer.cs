@@ -48,7 +48,7 @@ internal sealed class HttpTestServer : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         Client.Dispose();
-        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(5));
+        using var deadline = new CancellationTokenSource(Until.Deadline);
         await _server.StopAsync(deadline.Token);
         await _server.DisposeAsync();
     }
@@ -90,7 +90,7 @@ internal sealed class HttpTestServer : IAsyncDisposable
 
     public static async Task<byte[]> ReadToEndAsync(Socket socket)
     {
-        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(10));
+        using var deadline = new CancellationTokenSource(Until.Deadline);
         using var all = new MemoryStream();
         var buffer = new byte[65536];
         try

@@ -15,7 +15,7 @@ namespace Consul.Fast.Daemon.Tests.Http;
 /// <summary>Tests the HTTP API over TLS: identical responses, HTTP/1.1 and HTTP/2, and misbehaving clients.</summary>
 public sealed class HttpsServerTests : IDisposable
 {
-    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan s_limit = Until.Deadline;
 
     private readonly TestCa _ca = new();
     private readonly X509Certificate2 _certificate;
@@ -125,10 +125,12 @@ public sealed class HttpsServerTests : IDisposable
     [Fact]
     public async Task Connection_may_be_idle_after_the_handshake()
     {
-        var options = new HttpOptions { Limits = new() { HttpsHandshakeTimeout = TimeSpan.FromSeconds(3) } };
+        var time = new TimerCountingTime();
+        var options = new HttpOptions { Limits = new() { HttpsHandshakeTimeout = TimeSpan.FromSeconds(3) }, Time = time };
         await using HttpTestServer server = await StartAsync(static _ => { }, options: options);
         await using SslStream connection = await HandshakeAsync(server);
-        await Task.Delay(options.Limits.HttpsHandshakeTimeout + TimeSpan.FromMilliseconds(500));
+        await Until.True(() => time.CreatedTimers == 2, "the timers of the handshake and of the first request");
+        time.Advance(options.Limits.HttpsHandshakeTimeout + TimeSpan.FromMilliseconds(500));
         await connection.WriteAsync("GET / HTTP/1.0\r\n\r\n"u8.ToArray());
         using var reader = new StreamReader(connection);
         Assert.EndsWith("Consul Agent", await reader.ReadToEndAsync(), StringComparison.Ordinal);
@@ -137,7 +139,8 @@ public sealed class HttpsServerTests : IDisposable
     [Fact]
     public async Task Http2_connection_is_closed_only_if_its_preface_is_late()
     {
-        var options = new HttpOptions { Limits = new() { HttpsHandshakeTimeout = TimeSpan.FromSeconds(3) } };
+        var time = new TimerCountingTime();
+        var options = new HttpOptions { Limits = new() { HttpsHandshakeTimeout = TimeSpan.FromSeconds(3) }, Time = time };
         var released = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var requested = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using HttpTestServer server = await StartAsync(
@@ -157,7 +160,10 @@ public sealed class HttpsServerTests : IDisposable
         tls.ApplicationProtocols = [SslApplicationProtocol.Http2];
         await silent.AuthenticateAsClientAsync(tls);
         await silent.WriteAsync("PRI * HT"u8.ToArray());
-        Exception? error = await Record.ExceptionAsync(() => silent.CopyToAsync(Stream.Null).WaitAsync(s_limit));
+        Task closing = silent.CopyToAsync(Stream.Null);
+        // Small steps, so that the server completes the handshake before a timeout expires.
+        await time.AdvanceUntil(options.Limits.HttpsHandshakeTimeout / 50, () => closing.IsCompleted);
+        Exception? error = await Record.ExceptionAsync(() => closing);
         Assert.True(error is null or IOException, $"{error}");
         released.SetResult();
         Assert.Equal("done", await waiting);

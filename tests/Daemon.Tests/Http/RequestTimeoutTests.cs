@@ -19,6 +19,10 @@ public sealed class RequestTimeoutTests : IDisposable
     private const string PartialHead = "GET /v1/ok HTTP/1.1\r\nHo";
     private static readonly TimeSpan s_short = TimeSpan.FromSeconds(1), s_limit = TimeSpan.FromSeconds(30);
 
+    /// <summary>Elapses only on the fake clock, so Kestrel's own timeout, which uses the real clock, never expires.</summary>
+    private static readonly TimeSpan s_headerTimeout = TimeSpan.FromHours(1);
+
+    private readonly TimerCountingTime _time = new();
     private readonly TestCa _ca = new();
     private readonly X509Certificate2 _certificate;
     private readonly TlsFiles _files;
@@ -42,15 +46,20 @@ public sealed class RequestTimeoutTests : IDisposable
     [InlineData(true)]
     public async Task Header_timeout_closes_only_connections_that_owe_a_head(bool isEncrypted)
     {
-        await using HttpTestServer server = await StartAsync(new HttpConfig { ReadHeaderTimeout = s_short }, isEncrypted);
+        await using HttpTestServer server = await StartAsync(new HttpConfig { ReadHeaderTimeout = s_headerTimeout }, isEncrypted, _time);
         const string Put = "PUT /v1/ok HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\n\r\n1";
         (Stream Connection, string Remainder)[] patient =
         [
             (await OpenAsync(server, Direct, ""), Direct), (await OpenAsync(server, ThroughKestrel, ""), Direct),
             (await OpenAsync(server, "", Put), "2"), (await OpenAsync(server, ThroughKestrel, Put), "2"),
         ];
+        // Each connection has a timer for its first head, and with TLS another for its handshake.
+        await Until.True(() => _time.CreatedTimers >= patient.Length * (isEncrypted ? 2 : 1) && _time.PendingTimers == 0);
         (string Completed, string Sent)[] slow = [("", ""), ("", PartialHead), (Direct, PartialHead), (ThroughKestrel, PartialHead)];
-        await Task.WhenAll(slow.Select(async each => await AwaitCloseAsync(await OpenAsync(server, each.Completed, each.Sent))));
+        Stream[] stalled = await Task.WhenAll(slow.Select(each => OpenAsync(server, each.Completed, each.Sent)));
+        Task closing = Task.WhenAll(stalled.Select(AwaitCloseAsync));
+        await _time.AdvanceUntil(s_headerTimeout / 50, () => closing.IsCompleted);
+        await closing;
         foreach ((Stream connection, string rest) in patient)
         {
             await using (connection) await ExchangeAsync(connection, rest);
@@ -75,13 +84,12 @@ public sealed class RequestTimeoutTests : IDisposable
     [Fact]
     public async Task Trickling_bytes_do_not_extend_the_header_timeout()
     {
-        await using HttpTestServer server = await StartAsync(new HttpConfig { ReadHeaderTimeout = s_short }, isEncrypted: false);
+        await using HttpTestServer server = await StartAsync(new HttpConfig { ReadHeaderTimeout = s_headerTimeout }, false, _time);
         await using Stream connection = await OpenAsync(server, Direct, PartialHead);
-        using var deadline = new CancellationTokenSource(s_limit);
-        using var ticks = new PeriodicTimer(s_short / 10);
-        await Assert.ThrowsAsync<IOException>(async () =>
+        await Until.True(async () =>
         {
-            while (await ticks.WaitForNextTickAsync(deadline.Token)) await connection.WriteAsync("o"u8.ToArray());
+            _time.Advance(s_headerTimeout / 50);
+            return await Record.ExceptionAsync(() => connection.WriteAsync("o"u8.ToArray()).AsTask()) is IOException;
         });
     }
 
@@ -106,10 +114,11 @@ public sealed class RequestTimeoutTests : IDisposable
         }
     }
 
-    private Task<HttpTestServer> StartAsync(HttpConfig config, bool isEncrypted)
+    private Task<HttpTestServer> StartAsync(HttpConfig config, bool isEncrypted, TimeProvider? time = null)
     {
         var listener = new HttpListenAddress { EndPoint = new IPEndPoint(IPAddress.Loopback, 0), IsEncrypted = isEncrypted };
-        return HttpTestServer.StartAsync(Map, new HttpOptions { Http = config, Listeners = [listener] }, tls: _files.Load(null));
+        var options = new HttpOptions { Http = config, Listeners = [listener], Time = time ?? TimeProvider.System };
+        return HttpTestServer.StartAsync(Map, options, tls: _files.Load(null));
     }
 
     private void Map(RouteTable routes)

@@ -50,7 +50,7 @@ public sealed class MoveFrom121Tests
 
         Task<RpcResult<IReadOnlyList<GatewayService>>> changed = ReadAsync(links.Meta.Index);
         await server.PutAsync("/v1/config", """{"Kind":"terminating-gateway","Name":"term","Services":[{"Name":"site","DisableAutoHostRewrite":true},{"Name":"verbatim"}]}""");
-        Assert.Equal([false, true], (await changed.WaitAsync(TimeSpan.FromSeconds(20))).Value.Select(static link => link.AutoHostRewrite));
+        Assert.Equal([false, true], (await changed.WaitAsync(Until.Deadline)).Value.Select(static link => link.AutoHostRewrite));
 
         await server.PutAsync("/v1/config", """{"Kind":"terminating-gateway","Name":"term","Services":[{"Name":"*"}]}""");
         await server.PutAsync("/v1/catalog/register", """{"Node":"far","Address":"192.0.2.1","Service":{"Service":"later"}}""");

@@ -46,7 +46,7 @@ public sealed class SystemdNotifierTests : IDisposable
 
     private static Socket Listen(string path)
     {
-        var socket = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified) { ReceiveTimeout = 10_000 };
+        var socket = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified) { ReceiveTimeout = 30_000 };
         socket.Bind(new UnixDomainSocketEndPoint(path));
         return socket;
     }

@@ -127,7 +127,7 @@ public sealed class BlockingTests : IAsyncLifetime
         Task<Reply>[] watches = [.. Enumerable.Range(0, 1000).Select(_ => _server.GetAsync($"/v1/kv/shared?index={index}&wait=60s"))];
         await AsleepAsync(1000);
         await _server.PutAsync("/v1/kv/shared", "2");
-        foreach (Reply reply in await Task.WhenAll(watches).WaitAsync(TimeSpan.FromSeconds(20))) Assert.True(reply.Index > index);
+        foreach (Reply reply in await Task.WhenAll(watches).WaitAsync(Until.Deadline)) Assert.True(reply.Index > index);
     }
 
     [Fact]

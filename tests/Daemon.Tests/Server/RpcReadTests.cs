@@ -130,7 +130,7 @@ public sealed class RpcReadTests : IAsyncLifetime
         ValueTask<RpcResult<IReadOnlyList<Node>>> waiting = _calls.CallAsync(CatalogMethods.ListNodes, Waiting(index, TimeSpan.FromSeconds(60)));
         await AsleepAsync();
         await RegisterAsync(new NodeService { Service = "web" });
-        RpcResult<IReadOnlyList<Node>> nodes = await waiting.AsTask().WaitAsync(TimeSpan.FromSeconds(20));
+        RpcResult<IReadOnlyList<Node>> nodes = await waiting.AsTask().WaitAsync(Until.Deadline);
         Assert.False(nodes.Meta.NotModified);
         Assert.Equal(["n1", "n2"], nodes.Value.Select(static n => n.Name));
     }
@@ -185,7 +185,7 @@ public sealed class RpcReadTests : IAsyncLifetime
         await _calls.CallAsync(KvsMethods.Apply, new KvsRequest { Op = KvsOp.Set, DirEnt = new DirEntry { Key = "k"u8.ToArray() } });
         Assert.False(waiting.IsCompleted);
         await RegisterAsync(new NodeService { Service = "api" });
-        Assert.Equal(2, (await waiting.AsTask().WaitAsync(TimeSpan.FromSeconds(20))).Value.Nodes!.Count);
+        Assert.Equal(2, (await waiting.AsTask().WaitAsync(Until.Deadline)).Value.Nodes!.Count);
     }
 
     [Fact]

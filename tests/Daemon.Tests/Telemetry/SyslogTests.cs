@@ -85,7 +85,7 @@ public sealed class SyslogTests : IDisposable
         logging.Start();
         for (int i = 0; i < 2 * LogPump.LinesMax; i++) logging.Write(LogLevel.Information, "agent", "a line", null, [], null);
         await Until.True(() => logging.Sinks[0] is { Dropped: > 0, IsFlowing: false }, "lines are dropped");
-        await Task.Run(logging.Dispose).WaitAsync(TimeSpan.FromSeconds(20));
+        await Task.Run(logging.Dispose).WaitAsync(Until.Deadline);
         Assert.Contains("a line", Encoding.UTF8.GetString(seen.ToArray()), StringComparison.Ordinal);
     }
 

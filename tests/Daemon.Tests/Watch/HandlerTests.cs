@@ -9,7 +9,7 @@ namespace Consul.Fast.Daemon.Tests.Watch;
 /// <summary>Tests how configured watch handlers receive new data, and what they log.</summary>
 public sealed class HandlerTests : IDisposable
 {
-    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Deadline = Until.Deadline;
     private static readonly WatchResult Result = new(7, "[1]\n"u8.ToArray());
 
     private readonly LogLines _log = new();

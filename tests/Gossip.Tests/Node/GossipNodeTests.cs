@@ -61,7 +61,10 @@ public sealed class GossipNodeTests(ITestOutputHelper output) : IAsyncLifetime
             Assert.NotNull(await NodeFixture.InTime(requested.RespondAsync(NodeFixture.Bytes("0.5")), "RespondAsync"));
         }
 
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+        await Until.True(() => query.Responses.Count >= 2 && query.Acks.Count >= 2);
+        // The end of the node ends the query, long before its timeout.
+        await nodes[1].DisposeAsync();
+        using var limit = new CancellationTokenSource(Until.Deadline);
         HashSet<string> responses = [];
         await foreach (PoolQueryResponse response in query.Responses.ReadAllAsync(limit.Token)) responses.Add(response.From);
         Assert.Equal(["a", "c"], responses.Order());
@@ -71,9 +74,20 @@ public sealed class GossipNodeTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Query_ends_at_its_timeout()
+    {
+        GossipNode[] nodes = await _fixture.PoolAsync(2);
+        var request = new PoolQueryRequest("load", default) { Timeout = TimeSpan.FromMilliseconds(100), WantsAck = true };
+        PoolQuery? query = await NodeFixture.InTime(nodes[0].QueryAsync(request), "QueryAsync");
+        Assert.False(await NodeFixture.InTime(query!.Responses.WaitToReadAsync().AsTask(), "the end of the responses"));
+        await NodeFixture.InTime(query.Acks.ReadAllAsync().ToListAsync().AsTask(), "the end of the acks");
+    }
+
+    [Fact]
     public async Task A_stopped_node_is_marked_failed_and_can_be_pruned()
     {
-        GossipNode[] nodes = await _fixture.PoolAsync(3);
+        GossipNode[] nodes = await _fixture.PoolAsync(
+            3, change: static options => options with { Swim = options.Swim with { SuspicionMult = 30 } });
         await nodes[2].DisposeAsync();
         await Until.True(() => NodeFixture.GetStatus(nodes[0], "c") == MemberStatus.Failed, "failure seen by a");
         await Until.True(() => NodeFixture.GetStatus(nodes[1], "c") == MemberStatus.Failed, "failure seen by b");

@@ -2,6 +2,9 @@ using System.Net;
 using System.Net.Sockets;
 using Consul.Fast.Gossip.Node;
 using Consul.Fast.Gossip.Wire.Security;
+using Consul.Fast.Net.Datagrams;
+using Consul.Fast.Net.Transport;
+using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Gossip.Tests.Node;
 
@@ -48,12 +51,12 @@ public sealed class JoinTests(ITestOutputHelper output) : IAsyncLifetime
     public async Task An_unresponsive_peer_times_out()
     {
         using Listener mute = new();
-        GossipNodeOptions options = NodeFixture.Options("a");
-        GossipNode node = await _fixture.StartAsync(options with
-        {
-            Swim = options.Swim with { StreamTimeout = TimeSpan.FromMilliseconds(300) },
-        });
-        string reason = await ReasonAsync(node, mute.Address);
+        var time = new FakeTimeProvider();
+        GossipNode node = await _fixture.StartAsync(NodeFixture.Options("a") with { Network = new ClockedNetwork(time) });
+        Task<string> joining = ReasonAsync(node, mute.Address);
+        await mute.ReceiveAsync();
+        await time.AdvanceUntil(TimeSpan.FromSeconds(1), () => joining.IsCompleted);
+        string reason = await joining;
         Assert.StartsWith("read tcp 127.0.0.1:", reason, StringComparison.Ordinal);
         Assert.EndsWith($"->{mute.Address}: i/o timeout", reason, StringComparison.Ordinal);
     }
@@ -99,6 +102,19 @@ public sealed class JoinTests(ITestOutputHelper output) : IAsyncLifetime
         return Assert.Single(report.Failures).Reason;
     }
 
+    /// <summary>The system's network, with timeouts on another clock.</summary>
+    private sealed class ClockedNetwork(TimeProvider time) : INetwork
+    {
+        public TimeProvider Time => time;
+
+        public ITcpListener Listen(EndPoint endPoint) => SystemNetwork.Instance.Listen(endPoint);
+
+        public ValueTask<ITcpSocket> ConnectAsync(IPEndPoint endPoint, IPAddress? source, CancellationToken cancellation) =>
+            SystemNetwork.Instance.ConnectAsync(endPoint, source, cancellation);
+
+        public IDatagramEndpoint BindUdp(DatagramOptions options, ILogger logger) => SystemNetwork.Instance.BindUdp(options, logger);
+    }
+
     /// <summary>A listener that accepts a connection and never responds.</summary>
     private sealed class Listener : IDisposable
     {
@@ -116,6 +132,13 @@ public sealed class JoinTests(ITestOutputHelper output) : IAsyncLifetime
         public Task<Socket> ConnectedAsync() => NodeFixture.InTime(_accepted, "connection");
 
         /// <summary>Reads the request, then closes the connection gracefully.</summary>
+        /// <summary>Waits for the first byte from the node.</summary>
+        public async Task ReceiveAsync()
+        {
+            Socket socket = await NodeFixture.InTime(_accepted, "accept");
+            Assert.Equal(1, await NodeFixture.InTime(socket.ReceiveAsync(new byte[1]), "receive"));
+        }
+
         public async Task HangUpAsync()
         {
             using Socket socket = await ConnectedAsync();

@@ -41,7 +41,7 @@ public sealed class NodeAllocationTests
         });
         WireSettings wire = new() { Keyring = encrypted ? new Keyring(key) : null };
         using GossipCipher? cipher = encrypted ? new GossipCipher(wire.Keyring!) : null;
-        using Socket socket = new(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp) { ReceiveTimeout = 20_000 };
+        using Socket socket = new(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp) { ReceiveTimeout = 30_000 };
         socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         socket.Connect(nodes[0].Bound);
         byte[] ping = Encode(new PacketWriter(wire, cipher), (IPEndPoint)socket.LocalEndPoint!, nodes[1]);

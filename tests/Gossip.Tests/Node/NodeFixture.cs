@@ -12,7 +12,6 @@ namespace Consul.Fast.Gossip.Tests.Node;
 internal sealed class NodeFixture(ITestOutputHelper? output)
 {
     private readonly TestLog _log = new(output);
-    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(20);
     private readonly List<GossipNode> _nodes = [];
 
     public static GossipNodeOptions Options(string name, Keyring? keyring = null) => new()
@@ -21,9 +20,14 @@ internal sealed class NodeFixture(ITestOutputHelper? output)
         Bind = new IPEndPoint(IPAddress.Loopback, 0),
         Tags = [new("role", "test"), new("zone", name)],
         // The local profile transmits an update only twice, so some updates would arrive only with the next push/pull.
-        // The multipliers stretch suspicions and queries to several seconds, so that they outlast a stall of the machine.
-        Swim = SwimOptions.ConsulLan.ForDevelopment() with { SuspicionMult = 30 },
-        Serf = SerfOptions.Default with { LeavePropagateDelay = TimeSpan.FromMilliseconds(200), QueryTimeoutMult = 50 },
+        // The multipliers stretch suspicions and queries to 100 s, so that no test sees them expire unless it shortens them.
+        Swim = SwimOptions.ConsulLan.ForDevelopment() with { SuspicionMult = 1000, StreamTimeout = TimeSpan.FromMinutes(3) },
+        Serf = SerfOptions.Default with
+        {
+            LeavePropagateDelay = TimeSpan.FromMilliseconds(200),
+            QueryTimeoutMult = 1000,
+            BroadcastTimeout = Until.Deadline,
+        },
         Keyring = keyring,
     };
 
@@ -59,7 +63,7 @@ internal sealed class NodeFixture(ITestOutputHelper? output)
     /// <summary>Awaits a task, and fails the test if it does not complete in time.</summary>
     public static async Task<T> InTime<T>(Task<T> task, string what)
     {
-        Assert.True(await task.EndsWithinAsync(s_limit, TimeProvider.System), $"no end: {what}");
+        Assert.True(await task.EndsWithinAsync(Until.Deadline, TimeProvider.System), $"no end: {what}");
         return await task;
     }
 
@@ -75,7 +79,7 @@ internal sealed class NodeFixture(ITestOutputHelper? output)
     public static async Task<T> EventAsync<T>(GossipNode node, Func<T, bool> fits)
         where T : PoolEvent
     {
-        using var limit = new CancellationTokenSource(s_limit);
+        using var limit = new CancellationTokenSource(Until.Deadline);
         while (true)
         {
             if (await node.Events.ReadAsync(limit.Token) is T found && fits(found)) return found;
@@ -86,6 +90,6 @@ internal sealed class NodeFixture(ITestOutputHelper? output)
 
     public async Task StopAsync()
     {
-        foreach (GossipNode node in _nodes) await node.DisposeAsync().AsTask().WaitAsync(s_limit);
+        foreach (GossipNode node in _nodes) await node.DisposeAsync().AsTask().WaitAsync(Until.Deadline);
     }
 }

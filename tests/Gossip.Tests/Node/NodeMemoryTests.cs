@@ -43,7 +43,7 @@ public sealed class NodeMemoryTests
         await client.ConnectAsync(node.Bound);
         await client.GetStream().WriteAsync(writer.Write(state, isReply: false));
         byte[] reply = new byte[64 * 1024];
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+        using var limit = new CancellationTokenSource(Until.Deadline);
         while (await client.GetStream().ReadAsync(reply, limit.Token) > 0)
         {
             // The node closes the connection after sending its state.

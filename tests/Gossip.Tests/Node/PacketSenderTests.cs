@@ -42,7 +42,7 @@ public sealed class PacketSenderTests : IDisposable
         TaskCompletionSource gate = _endpoint.Gate;
         _endpoint.Gate = null;
         gate.SetResult();
-        Assert.True(SpinWait.SpinUntil(() => Volatile.Read(ref _wakes) > 0, TimeSpan.FromSeconds(20)), "woken");
+        Assert.True(SpinWait.SpinUntil(() => Volatile.Read(ref _wakes) > 0, Until.Deadline), "woken");
         _sender.Flush();
         Assert.Equal([1, 3, 2], _endpoint.Sent.Take(3));
         Assert.Equal(514, _endpoint.Sent.Count);

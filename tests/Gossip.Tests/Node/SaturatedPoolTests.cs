@@ -5,7 +5,11 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Gossip.Tests.Node;
 
-/// <summary>Probes, acks, suspicion and their timers work while no thread pool thread is free.</summary>
+/// <summary>
+/// Probes, acks, suspicion and their timers work while no thread pool thread is free. The real timers are under test, so this test cannot
+/// use virtual time.
+/// </summary>
+[Trait("Suite", "Long")]
 public sealed class SaturatedPoolTests
 {
     [Fact]

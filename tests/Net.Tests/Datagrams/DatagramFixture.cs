@@ -9,7 +9,7 @@ namespace Consul.Fast.Net.Tests.Datagrams;
 /// <summary>Creates loopback endpoints of one implementation, and owns the pool that backs their batches.</summary>
 internal sealed class DatagramFixture(DatagramMode mode) : IDisposable
 {
-    public static readonly TimeSpan Deadline = TimeSpan.FromSeconds(20);
+    public static readonly TimeSpan Deadline = Until.Deadline;
 
     private readonly List<IDisposable> _owned = [];
 

@@ -144,9 +144,14 @@ public sealed class Http2ConnectionTests : IDisposable
     [Fact]
     public async Task Silent_peer_is_pinged_and_then_disconnected()
     {
-        using var silent = new ServerUnderTest(silence: TimeSpan.FromMilliseconds(60));
-        silent.Send(Settings(Largest));
+        TimeSpan silence = TimeSpan.FromMinutes(1);
+        using var silent = new ServerUnderTest(silence: silence);
+        silent.Send(Settings(Largest), Frame(Http2FrameType.Ping, 0, 0, new byte[8]));
+        await silent.ReadAsync("Ping");
+        // The first interval contains those frames, and the second none.
+        for (int i = 0; i < 2; i++) silent.Time.Advance(silence);
         Assert.EndsWith("Ping 0 0000000000000000", await silent.ReadAsync("Ping"), StringComparison.Ordinal);
+        silent.Time.Advance(silence);
         Assert.Equal("", await silent.ReadAsync("the end"));
     }
 

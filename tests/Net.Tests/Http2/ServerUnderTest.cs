@@ -15,7 +15,7 @@ internal sealed class ServerUnderTest : IHttp2Service, IDisposable
 {
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
-    private readonly TimerWheel _timers = new();
+    private readonly TimerWheel _timers;
     private readonly MemoryDuplex _duplex;
     private readonly List<string> _frames = [];
     private readonly List<byte> _headerBlock = [];
@@ -25,12 +25,15 @@ internal sealed class ServerUnderTest : IHttp2Service, IDisposable
     /// <param name="silence">The idle time before a ping, and also the ping timeout. Defaults to the server's values.</param>
     public ServerUnderTest(int capacity = 0, TimeSpan? silence = null, bool writesSmallBlocks = false)
     {
+        _timers = new TimerWheel(Time);
         _duplex = new MemoryDuplex(capacity: capacity);
         Connection = silence is not { } limit
             ? new Http2Connection(_duplex.Left, _duplex.Left.Input, this, _timers) { WritesSmallBlocks = writesSmallBlocks }
             : new Http2Connection(_duplex.Left, _duplex.Left.Input, this, _timers) { KeepAlive = new(limit, limit) };
         Ended = Connection.RunAsync();
     }
+
+    public FakeTimeProvider Time { get; } = new();
 
     public Http2Connection Connection { get; }
 

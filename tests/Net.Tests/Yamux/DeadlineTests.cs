@@ -12,8 +12,12 @@ public sealed class DeadlineTests
     [Fact]
     public async Task Keepalive_timeout_ends_the_session()
     {
-        await using var test = new SessionUnderTest(settings: new YamuxSettings { KeepAliveInterval = s_short, WriteTimeout = s_short });
+        var settings = new YamuxSettings { KeepAliveInterval = s_short, WriteTimeout = s_short };
+        await using var test = new SessionUnderTest(settings: settings, time: new FakeTimeProvider());
+        await test.AdvanceAsync(s_short);
         await test.Peer.ExpectAsync(FrameType.Ping, FrameFlags.Syn, 0, 0);
+        await test.Session.WhenWrittenAsync().WaitAsync(Until.Deadline);
+        for (int i = 0; i < 2; i++) await test.AdvanceAsync(s_short);
         await test.ExpectEndAsync("keepalive timeout");
         Assert.Contains(test.Logged, line => line.Contains("keepalive timeout", StringComparison.Ordinal));
         Assert.Null(await test.Peer.ReadAsync());
@@ -42,7 +46,7 @@ public sealed class DeadlineTests
     [Fact]
     public async Task Acked_pings_keep_the_session_open_and_ping_IDs_increase()
     {
-        var settings = new YamuxSettings { KeepAliveInterval = s_short, WriteTimeout = TimeSpan.FromSeconds(20) };
+        var settings = new YamuxSettings { KeepAliveInterval = s_short, WriteTimeout = Until.Deadline };
         await using var test = new SessionUnderTest(settings: settings);
         for (uint number = 0; number < 4; number++)
         {
@@ -56,9 +60,11 @@ public sealed class DeadlineTests
     [Fact]
     public async Task Write_that_hangs_ends_the_session()
     {
-        await using var test = new SessionUnderTest(settings: new YamuxSettings { WriteTimeout = s_short }, capacity: 1000);
+        var time = new FakeTimeProvider();
+        await using var test = new SessionUnderTest(settings: new YamuxSettings { WriteTimeout = s_short }, capacity: 1000, time: time);
         YamuxStream stream = test.Open();
         await stream.SendAsync(new byte[5000]);
+        await time.AdvanceUntil(s_short, () => test.Run.IsCompleted);
         await test.ExpectEndAsync("connection write timeout");
         Assert.Equal("session shutdown", stream.Failure);
     }
@@ -66,8 +72,10 @@ public sealed class DeadlineTests
     [Fact]
     public async Task Stream_that_is_never_acknowledged_ends_the_session()
     {
-        await using var test = new SessionUnderTest(YamuxRole.Client, new YamuxSettings { StreamOpenTimeout = s_short });
+        var time = new FakeTimeProvider();
+        await using var test = new SessionUnderTest(YamuxRole.Client, new YamuxSettings { StreamOpenTimeout = s_short }, time: time);
         await test.Open().SendAsync(new byte[5]);
+        await time.AdvanceUntil(s_short, () => test.Run.IsCompleted);
         await test.ExpectEndAsync("stream open timeout");
     }
 
@@ -120,8 +128,8 @@ public sealed class DeadlineTests
         flush = stream.Output.FlushAsync().AsTask();
         stream.Input.CancelPendingRead();
         stream.Output.CancelPendingFlush();
-        Assert.True((await read.WaitAsync(TimeSpan.FromSeconds(20))).IsCanceled);
-        Assert.True((await flush.WaitAsync(TimeSpan.FromSeconds(20))).IsCanceled);
+        Assert.True((await read.WaitAsync(Until.Deadline)).IsCanceled);
+        Assert.True((await flush.WaitAsync(Until.Deadline)).IsCanceled);
         await test.Peer.SendAsync(RawPeer.Update(1, FrameFlags.Ack), RawPeer.Data(1, "ok"u8));
         stream.Input.AdvanceTo(default);
         Assert.Equal("ok"u8.ToArray(), await stream.ReceiveAsync(2));

@@ -96,7 +96,7 @@ public sealed class FuzzTests
 
         string outcome = $"{test.Session.CloseText} {test.Accepted.Count} {test.Session.StreamCount}";
         test.Peer.Close();
-        await test.Run.WaitAsync(TimeSpan.FromSeconds(20));
+        await test.Run.WaitAsync(Until.Deadline);
         Assert.NotNull(test.Session.CloseText);
         Assert.DoesNotContain(test.Logged, line => line.Contains("session failed", StringComparison.Ordinal));
         return outcome;

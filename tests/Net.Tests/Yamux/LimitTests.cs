@@ -148,7 +148,7 @@ public sealed class LimitTests
         await test.Peer.SendAsync(RawPeer.Update(1, FrameFlags.Ack), RawPeer.Update(1, FrameFlags.Ack));
         Assert.Equal(513u, (await (await Task.WhenAny(waiting)))!.Id);
         await test.Peer.SendAsync(RawPeer.Update(3, FrameFlags.Rst), RawPeer.Update(5, FrameFlags.Ack));
-        await Task.WhenAll(waiting).WaitAsync(TimeSpan.FromSeconds(20));
+        await Task.WhenAll(waiting).WaitAsync(Until.Deadline);
         Assert.False(test.Session.TryOpenStream(out _));
     }
 
@@ -159,7 +159,7 @@ public sealed class LimitTests
         test.Open();
         Task<YamuxStream?> waiting = test.Session.OpenStreamAsync(default).AsTask();
         test.Peer.Close();
-        Assert.Null(await waiting.WaitAsync(TimeSpan.FromSeconds(20)));
+        Assert.Null(await waiting.WaitAsync(Until.Deadline));
     }
 
     [Fact]
@@ -181,7 +181,7 @@ public sealed class LimitTests
         Task written = test.Session.WhenWrittenAsync();
         Assert.False(written.IsCompleted);
         Assert.Equal(5000u, (await test.Peer.ReadAsync())!.Header.Length);
-        await written.WaitAsync(TimeSpan.FromSeconds(20));
+        await written.WaitAsync(Until.Deadline);
     }
 
     [Fact]

@@ -7,7 +7,7 @@ namespace Consul.Fast.Net.Tests.Yamux;
 /// <summary>A manually driven yamux peer that sends raw bytes and reads individual frames.</summary>
 internal sealed class RawPeer(MemoryEnd end)
 {
-    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan s_limit = Until.Deadline;
 
     public static byte[] Frame(FrameType type, FrameFlags flags, uint id, uint length, ReadOnlySpan<byte> payload = default)
     {

@@ -359,7 +359,7 @@ public sealed class ReactionTests
         test.Peer.Close();
         await test.ExpectEndAsync("EOF");
         Assert.True((await read).IsCompleted);
-        Assert.True((await flush.WaitAsync(TimeSpan.FromSeconds(20))).IsCompleted);
+        Assert.True((await flush.WaitAsync(Until.Deadline)).IsCompleted);
         Assert.Equal("session shutdown", parked.Failure);
         Assert.Equal("unread"u8.ToArray(), await full.ReceiveAsync(100));
         Assert.Equal("session shutdown", test.Session.OpenFailure);

@@ -82,7 +82,7 @@ internal sealed class SessionUnderTest : IYamuxAcceptor, ILogger, IAsyncDisposab
 
     public async Task ExpectEndAsync(string text)
     {
-        await Run.WaitAsync(TimeSpan.FromSeconds(20));
+        await Run.WaitAsync(Until.Deadline);
         Assert.Equal(text, Session.CloseText);
         Assert.False(Session.IsOpen);
     }
@@ -90,7 +90,7 @@ internal sealed class SessionUnderTest : IYamuxAcceptor, ILogger, IAsyncDisposab
     public async ValueTask DisposeAsync()
     {
         await Session.CloseAsync();
-        await Run.WaitAsync(TimeSpan.FromSeconds(20));
+        await Run.WaitAsync(Until.Deadline);
         foreach (YamuxStream stream in Accepted.Concat(Opened)) await stream.Input.CompleteAsync();
         Assert.Equal(0, _pool.Outstanding);
         _timers.Dispose();
@@ -122,7 +122,7 @@ internal sealed class SessionUnderTest : IYamuxAcceptor, ILogger, IAsyncDisposab
 internal static class StreamExtensions
 {
     public static Task SendAsync(this YamuxStream stream, ReadOnlyMemory<byte> bytes) =>
-        stream.Output.WriteAsync(bytes).AsTask().WaitAsync(TimeSpan.FromSeconds(20));
+        stream.Output.WriteAsync(bytes).AsTask().WaitAsync(Until.Deadline);
 
     /// <summary>Reads exactly the given number of bytes, or fewer if the stream ends first.</summary>
     public static async Task<byte[]> ReceiveAsync(this YamuxStream stream, int count)
@@ -131,7 +131,7 @@ internal static class StreamExtensions
         int at = 0;
         while (at < count)
         {
-            System.IO.Pipelines.ReadResult result = await stream.Input.ReadAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(20));
+            System.IO.Pipelines.ReadResult result = await stream.Input.ReadAsync().AsTask().WaitAsync(Until.Deadline);
             var part = result.Buffer.Slice(0, Math.Min(result.Buffer.Length, count - at));
             System.Buffers.BuffersExtensions.CopyTo(part, bytes.AsSpan(at));
             at += (int)part.Length;
@@ -144,7 +144,7 @@ internal static class StreamExtensions
 
     public static async Task<bool> IsAtEndAsync(this YamuxStream stream)
     {
-        System.IO.Pipelines.ReadResult result = await stream.Input.ReadAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(20));
+        System.IO.Pipelines.ReadResult result = await stream.Input.ReadAsync().AsTask().WaitAsync(Until.Deadline);
         bool end = result.IsCompleted && result.Buffer.IsEmpty;
         stream.Input.AdvanceTo(result.Buffer.Start);
         return end;

@@ -53,10 +53,10 @@ public sealed class TrafficTests
 
         // The streams' last frames may still be in flight.
         Assert.True(
-            SpinWait.SpinUntil(() => pair.Client.StreamCount + pair.Server.StreamCount == 0, TimeSpan.FromSeconds(20)),
+            SpinWait.SpinUntil(() => pair.Client.StreamCount + pair.Server.StreamCount == 0, Until.Deadline),
             $"seed {seed}: {pair.Client.StreamCount} and {pair.Server.StreamCount} streams are left");
-        await pair.Client.WhenWrittenAsync().WaitAsync(TimeSpan.FromSeconds(20));
-        await pair.Server.WhenWrittenAsync().WaitAsync(TimeSpan.FromSeconds(20));
+        await pair.Client.WhenWrittenAsync().WaitAsync(Until.Deadline);
+        await pair.Server.WhenWrittenAsync().WaitAsync(Until.Deadline);
         Assert.Equal(0, pair.Blocks);
     }
 

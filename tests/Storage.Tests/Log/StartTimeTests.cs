@@ -19,6 +19,7 @@ public sealed class StartTimeCollection;
 
 /// <summary>Measures the restart time of a server with a full log.</summary>
 [Collection(nameof(StartTimeTests))]
+[Trait("Suite", "Long")]
 public class StartTimeTests(ITestOutputHelper output)
 {
     private const ulong Entries = 100_000;

@@ -7,7 +7,7 @@ namespace Consul.Fast.Storage.Tests.Watches;
 public sealed class WatchHubTests : IDisposable
 {
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
-    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Deadline = Until.Deadline;
 
     private readonly TimerWheel _timers = new();
     private readonly WatchHub _hub;

@@ -3,6 +3,7 @@ using System.Globalization;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Platform;
+using Consul.Fast.Net.Timers;
 
 namespace Consul.Fast.Daemon.Cli.Debug;
 
@@ -12,7 +13,7 @@ namespace Consul.Fast.Daemon.Cli.Debug;
 /// </summary>
 /// <param name="say">Prints progress to the user.</param>
 /// <param name="end">Cancelled when the user interrupts. Data collected so far is retained.</param>
-internal sealed class DebugCollector(ConsulClient client, string folder, Action<string> say, CancellationToken end)
+internal sealed class DebugCollector(ConsulClient client, string folder, Action<string> say, TimeProvider clock, CancellationToken end)
 {
     /// <summary>The time allowed for a request in addition to the requested capture duration.</summary>
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
@@ -46,12 +47,7 @@ internal sealed class DebugCollector(ConsulClient client, string folder, Action<
         return _errors;
     }
 
-    private CancellationTokenSource Limit(TimeSpan time)
-    {
-        var limit = CancellationTokenSource.CreateLinkedTokenSource(end);
-        limit.CancelAfter(time);
-        return limit;
-    }
+    private TimeoutSource Limit(TimeSpan time) => new(time, clock, end);
 
     private async Task CaptureIntervalsAsync(
         List<DebugSource> sources, string first, TimeSpan interval, CancellationToken over, CancellationToken limit)

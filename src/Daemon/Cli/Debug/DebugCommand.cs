@@ -66,7 +66,7 @@ internal sealed class DebugCommand : ClientCommand
         if (error is not null) return context.Fail($"{Mark}Capture validation failed: {error}");
         string result = _archive.Value ? folder + DebugArchive.Extension : folder;
         Announce(context.Out, version, result, targets);
-        var collector = new DebugCollector(client, folder, text => context.Out.WriteLine(Mark + text), interrupts.Token);
+        var collector = new DebugCollector(client, folder, text => context.Out.WriteLine(Mark + text), _times.Clock, interrupts.Token);
         await CollectAsync(context, collector, targets);
         if (await DebugSource.WriteAsync($"{folder}/index.json", Index(version, targets)) is { } broken)
             return context.Fail($"{Mark}Error creating index document: {broken}");

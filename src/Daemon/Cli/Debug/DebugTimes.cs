@@ -7,4 +7,7 @@ namespace Consul.Fast.Daemon.Cli.Debug;
 internal sealed record DebugTimes(TimeSpan ShortestDuration, TimeSpan ShortestInterval, TimeSpan Grace)
 {
     public static readonly DebugTimes Default = new(TimeSpan.FromSeconds(10), TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(2));
+
+    /// <summary>The clock for the duration and the request timeouts.</summary>
+    public TimeProvider Clock { get; init; } = TimeProvider.System;
 }

@@ -7,7 +7,7 @@ using Consul.Fast.Daemon.Text;
 namespace Consul.Fast.Daemon.Cli.Execution;
 
 /// <summary>Prints the agents' progress updates and detects when the execution is over.</summary>
-internal sealed class ExecutionReport(CommandContext context, Progress progress)
+internal sealed class ExecutionReport(CommandContext context, Progress progress, TimeProvider time)
 {
     private static readonly char[] s_blanks = [' ', '\t', '\n', '\v', '\f', '\r'];
 
@@ -36,10 +36,10 @@ internal sealed class ExecutionReport(CommandContext context, Progress progress)
     }
 
     /// <summary>Waits for an update and returns false on timeout. Rethrows any exception that stopped the reader.</summary>
-    private static async Task<bool> HasUpdatesAsync(ChannelReader<ExecutionUpdate> update, TimeSpan quiet, CancellationToken stop)
+    private async Task<bool> HasUpdatesAsync(ChannelReader<ExecutionUpdate> update, TimeSpan quiet, CancellationToken stop)
     {
         Task<bool> more = update.WaitToReadAsync(CancellationToken.None).AsTask();
-        await ((Task)more).WaitAsync(quiet, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ((Task)more).WaitAsync(quiet, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         stop.ThrowIfCancellationRequested();
         return more.IsCompleted && await more;
     }

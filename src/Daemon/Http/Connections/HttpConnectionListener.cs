@@ -23,6 +23,7 @@ internal sealed class HttpConnectionListener : IConnectionListener
 
     private readonly Socket _listener;
     private readonly bool _isEncrypted;
+    private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly LogThrottle _failures = LogThrottle.OncePerSeries(TimeProvider.System);
     private readonly CancellationTokenSource _stop = new();
@@ -38,8 +39,9 @@ internal sealed class HttpConnectionListener : IConnectionListener
         NullLogger.Instance);
 
     /// <param name="isEncrypted">Whether this is an HTTPS listener.</param>
-    public HttpConnectionListener(Socket listener, bool isEncrypted, ILogger logger)
+    public HttpConnectionListener(Socket listener, bool isEncrypted, ILogger logger, TimeProvider? time = null)
     {
+        _time = time ?? TimeProvider.System;
         _isEncrypted = isEncrypted;
         _listener = listener;
         _logger = logger;
@@ -104,7 +106,8 @@ internal sealed class HttpConnectionListener : IConnectionListener
         try
         {
             if (EndPoint is IPEndPoint) socket.NoDelay = true;
-            return _isEncrypted ? new HttpsConnection(socket) : new DirectConnection(socket, _connections) { LocalEndPoint = EndPoint };
+            return _isEncrypted ? new HttpsConnection(socket, _time)
+                : new DirectConnection(socket, _connections) { LocalEndPoint = EndPoint };
         }
         catch (SocketException)
         {

@@ -48,7 +48,7 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
 
     private readonly CancellationTokenSource _closed = new();
     private readonly CancellationTokenSource _inputEnded = new();
-    private readonly CancellationTokenSource _deadline = new();
+    private readonly CancellationTokenSource _deadline;
     private readonly Pipe _input = new(s_input);
     private NetworkStream? _encrypted;
     private SslStream? _stream;
@@ -61,9 +61,10 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
     /// <summary>Null until Kestrel serves a request.</summary>
     private IConnectionLifetimeNotificationFeature? _lifetime;
 
-    public HttpsConnection(Socket socket)
+    public HttpsConnection(Socket socket, TimeProvider time)
         : base(socket)
     {
+        _deadline = new CancellationTokenSource(Timeout.InfiniteTimeSpan, time);
         LocalEndPoint = socket.LocalEndPoint;
         ConnectionClosed = _closed.Token;
         Features.Set(this);

@@ -68,9 +68,9 @@ internal abstract class ClientConnection(Socket socket) : ConnectionContext
     }
 
     /// <summary>Starts the timeout for the first request of an HTTP/1 connection.</summary>
-    public void StartDeadline(HttpConfig config)
+    public void StartDeadline(HttpConfig config, TimeProvider time)
     {
-        Deadline = new RequestDeadline(socket, config, TimeProvider.System);
+        Deadline = new RequestDeadline(socket, config, time);
         Deadline.AwaitHead();
     }
 

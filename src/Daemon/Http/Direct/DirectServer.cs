@@ -28,7 +28,8 @@ internal sealed class DirectServer(
 
     public async ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
     {
-        IConnectionListener sockets = await new HttpListenerFactory(logger).BindAsync(endpoint, cancellationToken);
+        IConnectionListener sockets = await new HttpListenerFactory(logger, application.Options.Time)
+            .BindAsync(endpoint, cancellationToken);
         if (_pollers.Length == 0 && SocketPoller.SupportsStreams)
             _pollers = [.. Enumerable.Range(0, PollerCount).Select(static _ => new SocketPoller("http"))];
         return new DirectListener(sockets, this, logger);
@@ -43,7 +44,7 @@ internal sealed class DirectServer(
             if (await AdmitAsync(connection))
             {
                 bool isHttp2 = connection is HttpsConnection { IsHttp2: true };
-                if (!isHttp2) connection.StartDeadline(application.Options.Http);
+                if (!isHttp2) connection.StartDeadline(application.Options.Http, application.Options.Time);
                 bool needsKestrel = _pollers.Length == 0 || isHttp2 || connection is HttpsConnection { IsTemporary: true };
                 if (!needsKestrel && (session = TryAdd(connection)) is not null && !await session.RespondToAllAsync())
                     (needsKestrel, connection.Unread) = (true, session.Unread.ToArray());

@@ -1,3 +1,5 @@
+using Consul.Fast.Daemon.Cli.Execution;
+
 namespace Consul.Fast.Daemon.Tests.Cli;
 
 public sealed class ExecCommandTests
@@ -33,7 +35,7 @@ public sealed class ExecCommandTests
             .Respond($"GET {Folder}/n1/out/00001", """[{"Key":"k","Value":null}]""")
             .Respond($"GET {Folder}/n1/exit", """[{"Key":"k","Value":"MA=="}]""")
             .Respond($"GET {Folder}/n2/exit", """[{"Key":"k","Value":"LTE="}]""");
-        CliRun run = await agent.Run("exec", "-verbose", "-wait=2s", "-wait-repl=0", "-node=n", "echo", "-n", "x");
+        CliRun run = await RunAsync(agent, "exec", "-verbose", "-wait=2s", "-wait-repl=0", "-node=n", "echo", "-n", "x");
         Assert.Equal((2, "Unknown key 'n2/odd', ignoring.\n"), (run.Exit, run.Error));
         Assert.StartsWith("""
             Created remote execution session: s1
@@ -67,7 +69,7 @@ public sealed class ExecCommandTests
     public async Task Node_that_never_completes_is_a_failure()
     {
         using StubAgent agent = Agent("n1/ack");
-        CliRun run = await agent.Run("exec", "-shell=false", "-wait=2s", "a", "b c");
+        CliRun run = await RunAsync(agent, "exec", "-shell=false", "-wait=2s", "a", "b c");
         Assert.Equal(new CliRun(2, "0 / 1 node(s) completed / acknowledged\n", ""), run);
         Assert.Contains($"PUT {Folder}/job?acquire=s1 " + """{"Args":["a","b c"],"Wait":2000000000}""", agent.Requests);
     }
@@ -84,6 +86,18 @@ public sealed class ExecCommandTests
             "PUT /v1/session/create?dc=dc2 "
                 + """{"Name":"Remote Exec via n1@dc1","Behavior":"delete","Node":"far","NodeChecks":[],"TTL":"15s"}""",
             agent.Requests[^1]);
+    }
+
+    /// <summary>Lets the wait for responses elapse only after the command has read all results.</summary>
+    private static async Task<CliRun> RunAsync(StubAgent agent, params string[] args)
+    {
+        var time = new FakeTimeProvider();
+        var hanging = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        agent.Hanging += () => hanging.TrySetResult();
+        Task<CliRun> running = CliRun.Create(args, new() { ["CONSUL_HTTP_ADDR"] = agent.Address }, commands: [new ExecCommand(time)]);
+        await hanging.Task.WaitAsync(Until.Deadline);
+        await time.AdvanceUntil(TimeSpan.FromMilliseconds(100), () => running.IsCompleted);
+        return await running;
     }
 
     private static StubAgent Agent(params string[] results)

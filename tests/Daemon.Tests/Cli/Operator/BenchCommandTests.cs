@@ -17,7 +17,7 @@ public sealed class BenchCommandTests
     {
         using var agent = new StubAgent { Otherwise = (200, "[]") };
 
-        CliRun run = await agent.Run("bench", "-duration=200ms", "-connections=2", "-format=json");
+        CliRun run = await agent.Run("bench", "-duration=200ms", "-grace=2m", "-connections=2", "-format=json");
 
         // The stub closes each connection after 100 responses, which must not count as a failure.
         Assert.True(run.Exit == 0, run.Error + run.Out);
@@ -79,7 +79,7 @@ public sealed class BenchCommandTests
     {
         using var agent = new StubAgent { Otherwise = (200, "[]") };
 
-        CliRun run = await agent.Run("bench", "-work=put", "-value-size=524288", "-connections=4", "-duration=300ms");
+        CliRun run = await agent.Run("bench", "-work=put", "-value-size=524288", "-connections=4", "-duration=300ms", "-grace=2m");
 
         Assert.Contains("the run rewrites 4 keys instead of 100 per connection", run.Error, StringComparison.Ordinal);
         string[] writes = [.. agent.Requests.Select(static request => request.Split('?')[0])
@@ -94,7 +94,8 @@ public sealed class BenchCommandTests
         using var agent = new StubAgent { Otherwise = (403, "Permission denied") };
 
         CliRun rejected = await agent.Run("bench", "-duration=100ms");
-        CliRun failed = await agent.Run("bench", "-duration=200ms", "-connections=1", "-work=path", "-path=/v1/catalog/services?stale");
+        CliRun failed = await agent.Run(
+            "bench", "-duration=200ms", "-grace=2m", "-connections=1", "-work=path", "-path=/v1/catalog/services?stale");
 
         Assert.Equal((1, ""), (rejected.Exit, rejected.Out));
         Assert.Contains("Permission denied", rejected.Error, StringComparison.Ordinal);
@@ -107,7 +108,7 @@ public sealed class BenchCommandTests
     {
         using var agent = new StubAgent { Otherwise = (200, "[]") };
 
-        CliRun run = await agent.Run("bench", "-duration=100ms", "-connections=1", "-chart=/dev/null/chart.svg");
+        CliRun run = await agent.Run("bench", "-duration=100ms", "-grace=2m", "-connections=1", "-chart=/dev/null/chart.svg");
 
         Assert.Equal(1, run.Exit);
         Assert.Contains("answered  ", run.Out, StringComparison.Ordinal);
@@ -134,7 +135,7 @@ public sealed class BenchCommandTests
         await server.StandardInput.WriteLineAsync();
         await server.StandardOutput.ReadLineAsync();
 
-        CliRun run = await agent.Run("bench", "-duration=100ms", "-format=json", $"-pid={server.Id},{server.Id}");
+        CliRun run = await agent.Run("bench", "-duration=100ms", "-grace=2m", "-format=json", $"-pid={server.Id},{server.Id}");
 
         using JsonDocument report = JsonDocument.Parse(run.Out);
         Assert.Equal(ProcessUsage.Measure([server.Id]).Memory, report.RootElement.GetProperty("ServerMemoryBytes").GetInt64());

@@ -8,6 +8,7 @@ public sealed class DebugCommandTests : IDisposable
 {
     private static readonly DebugTimes Quick = new(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(50));
 
+    private readonly FakeTimeProvider _time = new();
     private readonly string _folder = Directory.CreateTempSubdirectory("debug").FullName;
     private readonly StubAgent _agent = new StubAgent { Otherwise = (404, "not here") }
         .Respond("GET /v1/agent/self", """{"Member":{"Name":"n"},"Config":{"Version":"1.10.12","Revision":"r"}}""")
@@ -25,7 +26,11 @@ public sealed class DebugCommandTests : IDisposable
     [Fact]
     public async Task Archive_contains_all_captures_and_each_failed_capture_is_reported_once()
     {
-        CliRun run = await Run("-duration=3s", "-interval=1s", "-output=" + Output);
+        Task<CliRun> running = Run("-duration=3s", "-interval=1s", "-output=" + Output);
+        await Until.True(
+            () => new DirectoryInfo(_folder).EnumerateFiles("consul.log", SearchOption.AllDirectories).Any(static log => log.Length > 0));
+        _time.Advance(TimeSpan.FromSeconds(3) + Quick.Grace);
+        CliRun run = await running.WaitAsync(Until.Deadline);
         Assert.Equal(0, run.Exit);
         Assert.Contains("==> Capture successful ", run.Out, StringComparison.Ordinal);
         Assert.EndsWith($"    Saved debug archive: {Output}.tar.gz\n", run.Out, StringComparison.Ordinal);
@@ -71,8 +76,8 @@ public sealed class DebugCommandTests : IDisposable
 
     private string Output => _folder + "/out";
 
-    private Task<CliRun> Run(params string[] flags) =>
-        CliRun.Create(["debug", .. flags], new() { ["CONSUL_HTTP_ADDR"] = _agent.Address }, commands: [new DebugCommand(Quick)]);
+    private Task<CliRun> Run(params string[] flags) => CliRun.Create(
+        ["debug", .. flags], new() { ["CONSUL_HTTP_ADDR"] = _agent.Address }, commands: [new DebugCommand(Quick with { Clock = _time })]);
 
     private async Task<SortedDictionary<string, string>> ReadArchiveAsync()
     {

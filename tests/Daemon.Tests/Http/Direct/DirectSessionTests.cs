@@ -56,10 +56,10 @@ public sealed class DirectSessionTests
         using (Socket client = await server.ConnectAsync())
         {
             await client.SendAsync("GET /wait HTTP/1.1\r\nHost: a\r\n\r\n"u8.ToArray());
-            await waits.Task.WaitAsync(TimeSpan.FromSeconds(20));
+            await waits.Task.WaitAsync(Until.Deadline);
         }
 
-        await aborted.Task.WaitAsync(TimeSpan.FromSeconds(20));
+        await aborted.Task.WaitAsync(Until.Deadline);
     }
 
     [Fact]
@@ -151,13 +151,13 @@ public sealed class DirectSessionTests
         }));
         using Socket client = await server.ConnectAsync();
         await client.SendAsync("GET /wait HTTP/1.1\r\nHost: a\r\n\r\n"u8.ToArray());
-        await begun.Task.WaitAsync(TimeSpan.FromSeconds(20));
+        await begun.Task.WaitAsync(Until.Deadline);
 
         Task stopped = server.Server.StopAsync(new CancellationToken(canceled: !hasLongTimeout));
         if (hasLongTimeout) change.SetResult();
 
         Assert.Equal(hasLongTimeout ? ["changed"] : [], Bodies(Encoding.ASCII.GetString(await HttpTestServer.ReadToEndAsync(client))));
-        await stopped.WaitAsync(TimeSpan.FromSeconds(20));
+        await stopped.WaitAsync(Until.Deadline);
     }
 
     private static Task<HttpTestServer> StartAsync(Action<RouteTable>? map = null) => HttpTestServer.StartAsync(routes =>

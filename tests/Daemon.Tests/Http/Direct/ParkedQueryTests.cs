@@ -18,7 +18,7 @@ namespace Consul.Fast.Daemon.Tests.Http.Direct;
 public sealed class ParkedQueryTests
 {
     private const string Close = "Connection: close\r\n";
-    private static readonly TimeSpan s_deadline = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan s_deadline = Until.Deadline;
 
     private readonly Channel<Call> _calls = Channel.CreateUnbounded<Call>();
     private readonly ConcurrentQueue<HttpExchange> _runs = new();

@@ -246,7 +246,7 @@ public sealed class KvTests : IAsyncLifetime
         Task<Reply> put = server.PutAsync("/v1/kv/k", "v");
         Assert.False(put.IsCompleted);
         server.Raft.Role = Consul.Fast.Consensus.RaftRole.Leader;
-        Assert.Equal((200, "true"), Both(await put.WaitAsync(TimeSpan.FromSeconds(15))));
+        Assert.Equal((200, "true"), Both(await put.WaitAsync(Until.Deadline)));
     }
 
     [Fact]
@@ -271,7 +271,7 @@ public sealed class KvTests : IAsyncLifetime
         Task<Reply> get = server.GetAsync("/v1/kv/k?raw");
         Assert.False(get.IsCompleted);
         server.ConsistentReadReady = true;
-        Assert.Equal((200, "v"), Both(await get.WaitAsync(TimeSpan.FromSeconds(15))));
+        Assert.Equal((200, "v"), Both(await get.WaitAsync(Until.Deadline)));
     }
 
     private static (int Status, string Body) Both(Reply reply) => (reply.Status, reply.Body);
