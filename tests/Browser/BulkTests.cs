@@ -51,7 +51,9 @@ public sealed class BulkTests(Stage stage, GuardedStage guarded) : IClassFixture
         string export = await tab.EvaluateAsync<string>("exported");
         Assert.Equal((await stage.Agent.Run("kv", "export", "expiring/")).Out, export);
 
-        (await stage.Agent.Api.Delete("/v1/kv/expiring/?recurse")).Expect(200);
+        await tab.Click("Delete");
+        await tab.ConfirmDeletionAsync(2);
+        await tab.Sees("Deleted 2 keys");
         await tab.ImportAsync(export);
         await tab.Click("Import new keys");
         await tab.Sees("Imported 2 keys");
