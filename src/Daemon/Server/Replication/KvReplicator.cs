@@ -7,7 +7,6 @@ using Consul.Fast.Daemon.Server.Forwarding;
 using Consul.Fast.Net;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Commands;
-using Consul.Fast.Storage.State;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Replication;
