@@ -16,6 +16,7 @@ public sealed class RequestTimeoutTests : IDisposable
 {
     private const string Direct = "GET /v1/ok HTTP/1.1\r\nHost: a\r\n\r\n";
     private const string ThroughKestrel = "GET /v1/ok HTTP/1.1\r\nHost: a\r\nUpgrade: none\r\n\r\n";
+    private const string Put = "PUT /v1/ok HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\n\r\n1";
     private const string PartialHead = "GET /v1/ok HTTP/1.1\r\nHo";
     private static readonly TimeSpan s_short = TimeSpan.FromSeconds(1), s_limit = TimeSpan.FromSeconds(30);
 
@@ -47,7 +48,6 @@ public sealed class RequestTimeoutTests : IDisposable
     public async Task Header_timeout_closes_only_connections_that_owe_a_head(bool isEncrypted)
     {
         await using HttpTestServer server = await StartAsync(new HttpConfig { ReadHeaderTimeout = s_headerTimeout }, isEncrypted, _time);
-        const string Put = "PUT /v1/ok HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\n\r\n1";
         (Stream Connection, string Remainder)[] patient =
         [
             (await OpenAsync(server, Direct, ""), Direct), (await OpenAsync(server, ThroughKestrel, ""), Direct),
@@ -55,7 +55,7 @@ public sealed class RequestTimeoutTests : IDisposable
         ];
         // Each connection has a timer for its first head, and with TLS another for its handshake.
         await Until.True(() => _time.CreatedTimers >= patient.Length * (isEncrypted ? 2 : 1) && _time.PendingTimers == 0);
-        (string Completed, string Sent)[] slow = [("", ""), ("", PartialHead), (Direct, PartialHead), (ThroughKestrel, PartialHead)];
+        (string Completed, string Sent)[] slow = [("", ""), ("", PartialHead), (Direct, PartialHead)];
         Stream[] stalled = await Task.WhenAll(slow.Select(each => OpenAsync(server, each.Completed, each.Sent)));
         Task closing = Task.WhenAll(stalled.Select(AwaitCloseAsync));
         await _time.AdvanceUntil(s_headerTimeout / 50, () => closing.IsCompleted);
@@ -64,6 +64,20 @@ public sealed class RequestTimeoutTests : IDisposable
         {
             await using (connection) await ExchangeAsync(connection, rest);
         }
+    }
+
+    /// <summary>Kestrel's own timeout uses the real clock.</summary>
+    [Theory]
+    [Trait("Suite", "Long")]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Header_timeout_of_Kestrel_closes_only_connections_that_owe_a_head(bool isEncrypted)
+    {
+        await using HttpTestServer server = await StartAsync(new HttpConfig { ReadHeaderTimeout = s_short }, isEncrypted);
+        await using Stream idle = await OpenAsync(server, ThroughKestrel, ""), sending = await OpenAsync(server, ThroughKestrel, Put);
+        await AwaitCloseAsync(await OpenAsync(server, ThroughKestrel, PartialHead));
+        await ExchangeAsync(idle, Direct);
+        await ExchangeAsync(sending, "2");
     }
 
     [Theory]
