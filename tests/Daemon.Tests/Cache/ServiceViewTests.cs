@@ -236,7 +236,9 @@ public sealed class ServiceViewTests : IDisposable
     {
         ResolvedToken before = new() { Authorizer = Authorizer.AllowAll, PermissionsVersion = "1" };
         ResolvedToken after = new() { Authorizer = Authorizer.AllowAll, PermissionsVersion = "2" };
-        var tokens = new ScriptedResolver { Resolve = _ => Task.FromResult(after) };
+        // The query learns of the new permissions only after the test has opened their view.
+        var resolved = new TaskCompletionSource<ResolvedToken>();
+        var tokens = new ScriptedResolver { Resolve = _ => resolved.Task };
         var authorizer = new DeliveryAuthorizer(tokens, "dc1", deniesWhenDown: false, _time);
         using var views = new ServiceViews(_feed, authorizer, Caches.Contacts(), "dc1", _time, NullLogger.Instance);
         var request = new ServiceSpecificRequest { ServiceName = "web", MinQueryIndex = 5 };
@@ -245,6 +247,7 @@ public sealed class ServiceViewTests : IDisposable
 
         views.Open(request, after, out bool isNew).Replace(5, []);
         Assert.True(isNew);
+        resolved.SetResult(after);
         Assert.Equal(5UL, (await waiting.WaitAsync(s_timeout)).Value.Index);
     }
 
