@@ -31,7 +31,10 @@ public sealed class ReleasedBootstrapTests
 
         using var target = new TcpListener(IPAddress.Parse("127.0.39.9"), 9009);
         target.Start();
-        await data.AssertResponsesAsync(agent, JsonNode.Parse("""{"/v1/health/node/external":[{"Status":"passing"}]}""")!.AsObject());
+        await Until.True(
+            async () => (await data.GetAsync(agent, "/v1/health/node/external")).Json[0].GetProperty("Status").ValueEquals("passing"),
+            "the stored lock expires, and the external check runs",
+            3 * Until.Deadline);
 
         (await agent.Api.Put($"/v1/snapshot?token={data.Token}", await File.ReadAllBytesAsync(data.GetPath("snapshot.snap")))).Expect(200);
         (await data.PutAsync(agent, "/v1/config", """{"Kind":"service-defaults","Name":"skipped","Protocol":"http"}""")).Expect(200);
