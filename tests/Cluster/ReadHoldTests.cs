@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
-using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Cluster.Tests;
 
