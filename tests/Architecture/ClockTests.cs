@@ -76,6 +76,7 @@ public sealed class ClockTests
         ["src/Daemon/Watch/HttpHandler.cs"] = RealPeer,
         ["src/Daemon/Http/Endpoints/Ui/MetricsProxyEndpoint.cs"] = RealPeer,
         ["src/Daemon/Http/Direct/"] = RealPeer,
+        ["src/Daemon/Http/HttpOptions.cs"] = RealPeer,
         ["src/Daemon/Http/Connections/FairTransport.cs"] = RealPeer,
         ["src/Daemon/Http/Bodies/BodyQueue.cs"] = RealPeer,
         ["src/Daemon/Http/Connections/HttpConnectionLimiter.cs"] = RealPeer,

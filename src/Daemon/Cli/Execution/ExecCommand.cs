@@ -9,7 +9,6 @@ namespace Consul.Fast.Daemon.Cli.Execution;
 /// <summary><c>consul exec</c>: runs a command on remote agents and prints the results.</summary>
 internal sealed class ExecCommand : ClientCommand
 {
-    private readonly TimeProvider _time;
     private readonly EventFilters _filters;
     private readonly Flag<string> _prefix;
     private readonly Flag<bool> _shell;
@@ -17,11 +16,9 @@ internal sealed class ExecCommand : ClientCommand
     private readonly Flag<long> _wait;
     private readonly Flag<long> _waitReplication;
 
-    /// <param name="time">The clock for the wait for responses, or null for the system clock.</param>
-    public ExecCommand(TimeProvider? time = null)
+    public ExecCommand()
         : base(ClientFlagSets.Server)
     {
-        _time = time ?? TimeProvider.System;
         _filters = new EventFilters(Flags);
         _prefix = Flags.String("prefix", "Prefix in the key-value store for the command and its results.", "_rexec");
         _shell = Flags.Bool("shell", "Run the command in a shell: the agent's $SHELL, or /bin/sh if unset.", true);
@@ -30,6 +27,9 @@ internal sealed class ExecCommand : ClientCommand
         _waitReplication = Flags.Duration("wait-repl", "How long to wait for the command to replicate before notifying agents, "
             + "so that they can read it from any server.", 200 * GoDuration.Millisecond);
     }
+
+    /// <summary>The clock for the wait for responses.</summary>
+    public TimeProvider Time { get; init; } = TimeProvider.System;
 
     public override string Name => "exec";
 
@@ -73,7 +73,7 @@ internal sealed class ExecCommand : ClientCommand
             await execution.UploadAsync(job);
             await Task.Delay(Waitable(_waitReplication), interrupts.Token);
             await execution.FireAsync(_filters);
-            return await new ExecutionReport(context, progress, _time).FollowAsync(execution, Waitable(_wait), interrupts.Token)
+            return await new ExecutionReport(context, progress, Time).FollowAsync(execution, Waitable(_wait), interrupts.Token)
                 ? ExitCode.Success : ExitCode.NoMatch;
         }
         catch (CallFailedException failed)

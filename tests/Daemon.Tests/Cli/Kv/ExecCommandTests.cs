@@ -94,7 +94,8 @@ public sealed class ExecCommandTests
         var time = new FakeTimeProvider();
         var hanging = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         agent.Hanging += () => hanging.TrySetResult();
-        Task<CliRun> running = CliRun.Create(args, new() { ["CONSUL_HTTP_ADDR"] = agent.Address }, commands: [new ExecCommand(time)]);
+        Task<CliRun> running = CliRun.Create(
+            args, new() { ["CONSUL_HTTP_ADDR"] = agent.Address }, commands: [new ExecCommand { Time = time }]);
         await hanging.Task.WaitAsync(Until.Deadline);
         await time.AdvanceUntil(TimeSpan.FromMilliseconds(100), () => running.IsCompleted);
         return await running;
