@@ -104,7 +104,8 @@ public sealed class QueryLoopTests : IDisposable
         ValueTask<RpcResult<string?>> RecordAsync(ulong index)
         {
             isInBatch = WorkBatch.IsOpen;
-            _stop.Cancel();
+            // If another thread ends the wait before the loop awaits it, one more query runs in the batch.
+            if (isInBatch == false || index == 1000) _stop.Cancel();
             return new(Result(index + 1));
         }
     }
