@@ -42,8 +42,12 @@ public sealed partial class SingleDefinitionTests
     [InlineData(true, true)]
     public void Setting_a_key_to_its_default_changes_nothing(bool devMode, bool server)
     {
-        // The schedule's other keys are rejected without a path.
-        string[] flags = [$"-dev={devMode}", $"-server={server}", "-data-dir=/tmp/consul-fast-none", "-hcl=snapshot_schedule { path = \"p\" }"];
+        // The schedule's other keys are rejected without a path. A configured hold timeout also limits the default reads.
+        string[] flags =
+        [
+            $"-dev={devMode}", $"-server={server}", "-data-dir=/tmp/consul-fast-none", "-hcl=snapshot_schedule { path = \"p\" }",
+            "-hcl=performance { rpc_hold_timeout = \"7s\" }",
+        ];
         string unset = Load(flags);
         Assert.All(KeysWithDefault.Where(static key => key.Path != "server" && !s_zeroWhenUnset.Contains(key.Path)), key =>
         {

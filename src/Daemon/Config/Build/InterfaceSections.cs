@@ -29,7 +29,7 @@ internal static class InterfaceSections
         ResponseHeaders = [.. reader.StringMap("http_config.response_headers")],
         UseCache = reader.Flag("http_config.use_cache"),
         DiscoveryMaxStale = reader.Duration("discovery_max_stale"),
-        ReadsOutlastElections = !reader.Explicit.Has("performance.rpc_hold_timeout"),
+        HoldTimeoutIsConfigured = reader.Explicit.Has("performance.rpc_hold_timeout"),
         DisableUnprintableCharFilter = reader.Flag("disable_http_unprintable_char_filter"),
         UnixSockets = new UnixSocketConfig
         {

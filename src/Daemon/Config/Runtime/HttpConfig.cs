@@ -34,8 +34,8 @@ internal sealed record HttpConfig
     /// <summary>Maximum staleness of discovery reads; zero disables stale reads by default.</summary>
     public TimeSpan DiscoveryMaxStale { get; init; }
 
-    /// <summary>Whether a default read waits for a leader as long as a write does. False if the hold timeout is configured.</summary>
-    public bool ReadsOutlastElections { get; init; } = true;
+    /// <summary>Whether the operator has set <c>rpc_hold_timeout</c>, so that default reads do not wait as long as writes.</summary>
+    public bool HoldTimeoutIsConfigured { get; init; }
 
     /// <summary>Whether non-printable characters are accepted in URLs.</summary>
     public bool DisableUnprintableCharFilter { get; init; }

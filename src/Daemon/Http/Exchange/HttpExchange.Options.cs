@@ -27,7 +27,7 @@ internal sealed partial class HttpExchange
         }
     }
 
-    private byte DefaultReadHolds => _options.Http.ReadsOutlastElections ? HoldTimer.ElectionHolds : (byte)0;
+    private byte DefaultReadHolds => _options.Http.HoldTimeoutIsConfigured ? (byte)0 : HoldTimer.ElectionHolds;
 
     /// <summary>Returns a reset request object that is owned by this exchange, so that KV reads need no other allocation.</summary>
     public KeyRequest RentKeyRequest()

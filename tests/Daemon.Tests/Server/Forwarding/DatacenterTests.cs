@@ -158,7 +158,7 @@ public sealed class DatacenterTests : IAsyncLifetime
         await _there.PutAsync("/v1/kv/a", "old");
         Assert.Equal(200, (await _there.GetAsync("/v1/kv/a")).Status);
         _there.Raft.Role = RaftRole.Follower;
-        Assert.Equal((500, "rpc error making call: No cluster leader"), Both(await _here.GetAsync("/v1/kv/a?dc=dc2")));
+        Assert.Equal((500, "rpc error making call: No cluster leader"), Both(await _here.GetAsync("/v1/kv/a?dc=dc2&consistent")));
         Assert.Equal(["s1"], _here.Datacenters.Unable);
         Assert.Equal((200, "old"), Both(await _here.GetAsync("/v1/kv/a?raw&dc=dc2&stale")));
     }
