@@ -82,7 +82,8 @@ internal sealed class IsolateReplica : Fault
 
         async Task ExpectFailureAsync(string wait)
         {
-            ApiRequest query = ApiRequest.Get($"kv/{key}?index={uint.MaxValue}&wait={wait}") with { Timeout = TimeSpan.FromSeconds(20) };
+            // The replica holds a default read for 21 s, and its last attempt may wait for a connection.
+            ApiRequest query = ApiRequest.Get($"kv/{key}?index={uint.MaxValue}&wait={wait}") with { Timeout = TimeSpan.FromSeconds(35) };
             ApiResponse response = await round.Api.SendAsync(replica, query);
             Assert.True(response.Status == 500, $"a blocking query with wait={wait} at the cut-off replica returned {response}");
         }
