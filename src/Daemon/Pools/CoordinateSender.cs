@@ -57,7 +57,8 @@ internal sealed class CoordinateSender(
     }
 
     /// <summary>Sends one coordinate update.</summary>
-    internal async Task SendAsync()
+    /// <param name="stop">Abandons the update, which would otherwise delay a shutdown while there is no leader.</param>
+    internal async Task SendAsync(CancellationToken stop)
     {
         if (!TryUnderstood(lan.Members.Servers, out bool understood, out string problem))
         {
@@ -78,7 +79,7 @@ internal sealed class CoordinateSender(
             options.Node,
             lan.Local.Tag("segment"),
             new CoordinatePoint(coordinate.Vec, coordinate.Error, coordinate.Adjustment, coordinate.Height),
-            secret));
+            secret)).AsTask().WaitAsync(stop);
         _hasReachedLeader |= result.Error is null || !RpcErrors.IsNoCluster(result.Error);
         if (result.Error is not { } error) return;
         if (RpcErrors.IsPermissionDenied(error))
@@ -122,7 +123,7 @@ internal sealed class CoordinateSender(
             {
                 TimeSpan interval = Interval(options, lan.Members.Count);
                 await Task.Delay(interval + (interval * Random.Shared.NextDouble()), time, stop);
-                await SendAsync();
+                await SendAsync(stop);
             }
         }
         catch (OperationCanceledException)

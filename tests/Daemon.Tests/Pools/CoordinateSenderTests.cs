@@ -36,12 +36,32 @@ public sealed class CoordinateSenderTests
         RpcServices services = new MethodTable().Serve(CoordinateMethods.Update, Update).AsServices();
         await using var sender = new CoordinateSender(
             api.Pools.Lan, services, options, static () => "secret", OpenAccess.Instance, TimeProvider.System, NullLogger.Instance);
-        await sender.SendAsync();
+        await sender.SendAsync(CancellationToken.None);
         Assert.Equal(reports, _reports.Count);
         foreach (CoordinateUpdateRequest report in _reports)
         {
             Assert.Equal(("dc1", "n1", "", "secret"), (report.Datacenter, report.Node, report.Segment, report.Token));
             Assert.Equal(new double[8], report.Point!.Vec);
+        }
+    }
+
+    [Fact]
+    public async Task Shutdown_does_not_wait_for_an_update_in_flight()
+    {
+        await using AgentApi api = await AgentApi.StartAsync(static config => WithServer(config, server: true));
+        var options = new CoordinateSenderOptions { Datacenter = "dc1", Node = "n1" };
+        var time = new FakeTimeProvider();
+        TaskCompletionSource received = new();
+        RpcServices services = new MethodTable().Serve(CoordinateMethods.Update, HoldAsync).AsServices();
+        var sender = new CoordinateSender(api.Pools.Lan, services, options, static () => "", OpenAccess.Instance, time, NullLogger.Instance);
+        sender.Start();
+        await time.AdvanceUntil(options.IntervalMin, () => received.Task.IsCompleted);
+        await sender.DisposeAsync().AsTask().WaitAsync(Until.Deadline);
+
+        ValueTask<RpcResult<bool>> HoldAsync(CoordinateUpdateRequest request)
+        {
+            received.SetResult();
+            return new(new TaskCompletionSource<RpcResult<bool>>().Task);
         }
     }
 
