@@ -18,6 +18,7 @@ namespace Consul.Fast.Daemon.Server.Replication;
 /// <remarks>
 /// A delete in the source's change log is always replicated. A key that is merely absent from a listing is deleted only if the listing is
 /// complete and not empty, and continues the history that the local keys came from; <see cref="KvReplicationMark"/> records that history.
+/// Before each page, the changes up to that page's index are applied, so a comparison splits no transaction and hides no delete.
 /// All reads are consistent, so a lagging server cannot serve them. Nothing is written while <see cref="Cycles"/> reports a cycle.
 /// </remarks>
 internal sealed class KvReplicator(
@@ -39,6 +40,9 @@ internal sealed class KvReplicator(
 
     private static readonly TimeSpan s_listingTimeout = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
+
+    /// <summary>A wait time of zero would select the default.</summary>
+    private static readonly TimeSpan s_noWait = TimeSpan.FromTicks(1);
 
     /// <summary>How often a full listing is compared without a reason.</summary>
     private static readonly TimeSpan s_reconcileInterval = TimeSpan.FromMinutes(10);
@@ -67,11 +71,13 @@ internal sealed class KvReplicator(
     /// <summary>The error with which the rule last stopped for a cycle.</summary>
     private string? _cycle;
 
-    /// <summary>Where the next read resumes. Index 0 requests a full listing.</summary>
+    /// <summary>Where the changes resume. With index 0, some may have been missed, and only a new listing helps.</summary>
     private (ulong Index, string View) _cursor = (0, "");
 
-    /// <summary>The latest listing; null if there is none, or it was abandoned. While it is incomplete, the cursor's index is 0.</summary>
+    /// <summary>The listing in progress, or null.</summary>
     private KvCopy? _copy;
+
+    private bool _isComparisonDue;
 
     /// <inheritdoc cref="KvChangesRequest.PageBytes"/>
     public long PageBytes { get; init; } = MemoryBudget.Process.RaftCatchUpBytes;
@@ -86,8 +92,6 @@ internal sealed class KvReplicator(
 
     public KvReplicationStatus Status => Volatile.Read(ref _behindSince) is not UpToDate and long since
         ? _status with { LagSeconds = Math.Round(server.Time.GetElapsedTime(since).TotalSeconds, 3) } : _status;
-
-    private KvCopy? UnfinishedCopy => _copy is { NextKey: not null } ? _copy : null;
 
     /// <summary>Runs until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken leading)
@@ -109,7 +113,7 @@ internal sealed class KvReplicator(
     {
         string? error;
         do error = await FollowAsync(leading);
-        while (error is null && UnfinishedCopy is not null);
+        while (error is null && _copy is not null);
         leading.ThrowIfCancellationRequested();
         if (error is not null) FallBehind();
         if (error is not null && error != _status.Error) ReplicationLog.Failed(logger, _name, error);
@@ -125,42 +129,57 @@ internal sealed class KvReplicator(
         if (!Cycles.IsChecked && await Cycles.CheckAsync(leading) is { } untraced) return Explain(untraced);
         if (Cycles.Error is { } known) return await StopAsync(known);
         // The changes belong to a lineage only if the source reports that lineage both before and after it returns them.
-        if (_cursor.Index == 0 && UnfinishedCopy is null && await ReadLineageAsync(leading) is { } unreadable) return unreadable;
-        string lineage = _lineage;
-        var request = new KvChangesRequest { Key = _prefix, Recurse = true, View = _cursor.View, PageBytes = PageBytes };
-        (request.MinQueryIndex, request.MaxQueryTime, request.StartKey) = (_cursor.Index, WaitTime, UnfinishedCopy?.NextKey);
-        RpcResult<KvChangeSet> result =
-            await ReadAsync(KvsMethods.Changes, request, _cursor.Index == 0 ? s_listingTimeout : s_timeout, leading);
-        if (result.Error is { } failed)
-        {
-            // A listing gets more time if it is requested. Unlike a commit, it can also be split.
-            if (failed == TimedOut || ReplyBudget.IsExcess(failed)) _cursor = (0, "");
-            return failed;
-        }
-
-        KvChangeSet changes = result.Value;
-        if (!changes.IsEmpty) FallBehind();
-        if (await ReadLineageAsync(leading) is { } unconfirmed) return unconfirmed;
-        if (_lineage != lineage) return null;
+        if (_cursor.Index == 0 && _copy is null && await ReadLineageAsync(leading) is { } unreadable) return unreadable;
+        bool needsPage = _cursor.Index == 0 || _copy is not null || _isComparisonDue;
+        RpcResult<KvChangeSet?> result = await ReadChangesAsync(needsPage ? (0, "") : _cursor, WaitTime, leading);
+        if (result.Error is not null || result.Value is not { } changes) return result.Error;
         if (Cycles.Error is { } cycle) return await StopAsync(cycle);
-        if (UnfinishedCopy?.IsContinuedBy(changes) == false)
+        if (_copy is not null && _copy.View != changes.View)
         {
-            _copy = null;
+            Restart();
             return null;
         }
 
-        if (await (changes.Resync ? ReconcileAsync(changes, leading) : ApplyAsync(changes.Commits, leading)) is { } error)
+        if (changes.Resync && (!needsPage || changes.View != _cursor.View || changes.Index < _cursor.Index)) _cursor = (0, "");
+        while (changes.Resync && _cursor.Index > 0 && _cursor.Index < changes.Index)
+        {
+            result = await ReadChangesAsync(_cursor, s_noWait, leading);
+            if (result.Error is not null || result.Value is not { } earlier) return result.Error;
+            // After a gap or a failed write, the listing still continues, and another one follows it.
+            if (earlier.Resync || earlier.Index <= _cursor.Index || await ApplyAsync(earlier, changes.Index, leading) is not null)
+                _cursor = (0, "");
+        }
+
+        if (await (changes.Resync ? ReconcileAsync(changes, leading) : ApplyAsync(changes, changes.Index, leading)) is { } error)
         {
             // Later commits may delete the keys that do not fit. A listing skips to that state.
             if (changes.Resync || KvLimits.IsStoreFull(error)) Restart();
             return $"failed to write the keys: {error}";
         }
 
-        if (UnfinishedCopy is not null) return null;
-        CheckLocalWrites();
-        if (changes.Resync) Advance(_copy!.Index, changes.View, isCurrent: _copy.Index == changes.Index);
-        else Advance(changes.Index, changes.View, isCurrent: !changes.More && !changes.Behind);
+        if (_copy is null && _cursor.Index > 0) EndRound(isCurrent: !changes.More && !changes.Behind);
         return null;
+    }
+
+    /// <summary>Reads the changes after a position, or for index 0 the next page. The result is null if the lineage has changed.</summary>
+    private async ValueTask<RpcResult<KvChangeSet?>> ReadChangesAsync(
+        (ulong Index, string View) after, TimeSpan wait, CancellationToken leading)
+    {
+        string lineage = _lineage;
+        var request = new KvChangesRequest { Key = _prefix, Recurse = true, View = after.View, PageBytes = PageBytes };
+        (request.MinQueryIndex, request.MaxQueryTime, request.StartKey) = (after.Index, wait, _copy?.NextKey);
+        RpcResult<KvChangeSet> result =
+            await ReadAsync(KvsMethods.Changes, request, after.Index == 0 ? s_listingTimeout : s_timeout, leading);
+        if (result.Error is { } failed)
+        {
+            // A listing gets more time if it is requested. Unlike a commit, it can also be split.
+            if (after.Index > 0 && (failed == TimedOut || ReplyBudget.IsExcess(failed))) _cursor = (0, "");
+            return RpcResult<KvChangeSet?>.Fail(failed);
+        }
+
+        if (!result.Value.IsEmpty) FallBehind();
+        return await ReadLineageAsync(leading) is { } unconfirmed
+            ? RpcResult<KvChangeSet?>.Fail(unconfirmed) : RpcResult<KvChangeSet?>.Ok(_lineage == lineage ? result.Value : null);
     }
 
     /// <summary>Makes the next read request the first page of a listing.</summary>
@@ -185,48 +204,54 @@ internal sealed class KvReplicator(
             ReplicationLog.LocalWrite(logger, rule.DestinationPrefix, rule.SourceDatacenter, GoText.Quote(Encoding.UTF8.GetString(key)));
     }
 
-    private void Advance(ulong index, string view, bool isCurrent)
+    private void EndRound(bool isCurrent)
     {
-        _cursor = (index, view);
-        _status = _status with { ReplicatedIndex = index };
-        if (!isCurrent) return;
-        Volatile.Write(ref _behindSince, UpToDate);
-        if (server.Time.GetElapsedTime(_reconciledAt) >= _reconcileAfter) _cursor = (0, "");
+        CheckLocalWrites();
+        _status = _status with { ReplicatedIndex = _cursor.Index };
+        if (isCurrent) Volatile.Write(ref _behindSince, UpToDate);
+        _isComparisonDue = isCurrent && server.Time.GetElapsedTime(_reconciledAt) >= _reconcileAfter;
     }
 
-    private async ValueTask<string?> ApplyAsync(IReadOnlyList<KvCommit> commits, CancellationToken leading)
+    /// <summary>Applies the commits up to an index, and advances the cursor.</summary>
+    private async ValueTask<string?> ApplyAsync(KvChangeSet changes, ulong lastIndex, CancellationToken leading)
     {
-        if (commits.Count == 0) return null;
+        KvCommit[] commits = [.. changes.Commits.TakeWhile(commit => commit.Index <= lastIndex)];
         // Advance the mark first, so that it always covers the local keys.
-        if (_mark.Read(_lineage) < commits[^1].Index && await _mark.WriteAsync(_lineage, commits[^1].Index) is { } error) return error;
-        return await _destination.WriteAsync(commits.Select(_copy!.SkipListedChanges).Select(_destination.Translate), leading);
+        if (commits is [.., var last] && _mark.Read(_lineage) is not null && await _mark.WriteAsync(_lineage, last.Index) is { } unmarked)
+            return unmarked;
+        List<TxnOp>[] transactions = [.. commits.Select(_destination.Translate)];
+        if (await _destination.WriteAsync(transactions, leading) is { } error) return error;
+        _copy?.Supersede(transactions.SelectMany(static ops => ops));
+        _cursor = (Math.Min(changes.Index, lastIndex), changes.View);
+        return null;
     }
 
     /// <summary>Applies the first or the next page of a listing.</summary>
     private async ValueTask<string?> ReconcileAsync(KvChangeSet page, CancellationToken leading)
     {
-        KvCopy copy = _copy = UnfinishedCopy ?? new KvCopy(page);
-        _cursor = (0, "");
-        KvDifference difference = _destination.Compare(page, copy.NextKey!);
+        if (_copy is null) _cursor = (page.Index, page.View);
+        KvCopy copy = _copy ??= new KvCopy(page.View);
+        KvDifference difference = _destination.Compare(page, copy.NextKey);
         copy.Add(page, difference);
         ulong? mark = _mark.Read(_lineage);
         if (mark > page.Index) mark = null;
 
         // While a local key may come from another history, there is no mark, so that later listings cannot delete that key either.
-        bool isUnknown = mark is null && (copy.HasDeletes || difference.HasLaterKeys);
+        bool isUnknown = mark is null && (copy.Deletes.Count > 0 || difference.HasLaterKeys);
         if (await (isUnknown ? _mark.ClearAsync() : _mark.WriteAsync(_lineage, Math.Max(mark ?? 0, copy.LatestIndex))) is { } unmarked)
             return unmarked;
-        if (copy.NextKey is null) return await FinishAsync(copy, difference.Writes, isUnknown, leading);
+        if (copy.NextKey.Length == 0) return await FinishAsync(copy, difference.Writes, isUnknown, leading);
         string? error = copy.StoreFullError ?? await _destination.WriteAsync([difference.Writes], leading);
         if (error is null || !KvLimits.IsStoreFull(error)) return error;
-        copy.StoreFullError = error;
+        (copy.StoreFullError, _cursor) = (error, (0, ""));
         return null;
     }
 
     /// <summary>Applies the writes of a listing's last page, and the deletes of all its pages.</summary>
     private async ValueTask<string?> FinishAsync(KvCopy copy, List<TxnOp> writes, bool isHistoryUnknown, CancellationToken leading)
     {
-        List<TxnOp> deletes = copy.TakeDeletes();
+        _copy = null;
+        List<TxnOp> deletes = [.. copy.Deletes];
         string reason = deletes.Count == 0 ? ""
             : isHistoryUnknown ? UnknownHistory
             : copy.View != IChangeSet.FullView ? HiddenKeys

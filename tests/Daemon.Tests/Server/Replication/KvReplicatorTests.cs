@@ -286,18 +286,38 @@ public abstract class KvReplicatorTests(long pageBytes) : IAsyncLifetime
         }
 
         [Fact]
-        public async Task Changes_during_a_listing_arrive_and_bring_back_no_older_value()
+        public async Task Comparison_does_not_split_a_transaction()
         {
+            await WriteLocalAsync("dst/b");
+            Assert.Null(await _replicator.FollowAsync(default));
+            Assert.Null(await _replicator.FollowAsync(default));
+            Assert.Equal("1 ", Values);
+            await _fixture.PutAsync(
+                "/v1/txn", """[{"KV":{"Verb":"set","Key":"src/a","Value":"Mw=="}},{"KV":{"Verb":"set","Key":"src/b","Value":"Mw=="}}]""");
+            Assert.Null(await _replicator.FollowAsync(default));
+            Assert.Equal(("3 3", Copies[0].ModifyIndex), (Values, Copies[1].ModifyIndex));
+        }
+
+        [Fact]
+        public async Task Key_that_returns_after_its_page_is_not_deleted()
+        {
+            await _fixture.PutAsync("/v1/kv/src/c", "3");
+            await _fixture.DeleteAsync("/v1/kv/src/a");
+            await CopyFirstPageAsync();
+            await _fixture.PutAsync("/v1/kv/src/a?flags=7", "1");
+            await SyncAsync();
+            Expect("a b c");
+        }
+
+        [Fact]
+        public async Task Delete_during_a_listing_is_replicated_although_keys_are_retained()
+        {
+            await WriteLocalAsync("dst/local/own");
+            _rule = _rule with { Excludes = [] };
             await CopyFirstPageAsync();
             await _fixture.DeleteAsync("/v1/kv/src/b");
-            await _fixture.PutAsync("/v1/kv/src/a", "changed");
-            await _fixture.PutAsync("/v1/kv/src/b", "older");
-            await _fixture.PutAsync("/v1/kv/src/b", "newer");
-            await _replicator.ReplicateAsync(default);
-            Assert.Equal("1 newer", Values);
-            ulong copiedAt = Copies[1].ModifyIndex;
             await SyncAsync();
-            Assert.Equal(("changed newer", copiedAt), (Values, Copies[1].ModifyIndex));
+            Expect("a local/own", retained: 1, KvReplicator.UnknownHistory);
         }
 
         [Fact]
