@@ -43,6 +43,10 @@ public sealed class ReadHoldTests
         ClusterAgent remote = await StartOtherDatacenterAsync(cluster, servers[0], flag);
         ulong index = await WriteAsync(cluster, client);
         JsonElement session = (await servers[0].Api.Put("/v1/session/create", """{"TTL":"1h"}""")).Expect(200).Json.GetProperty("ID");
+        // A client agent holds the rows of a prefix that is this large, and requests only their changes.
+        await cluster.PutAsync(client, "large/key", new string('v', 4096));
+        string prefixWatch = $"/v1/kv/large/?recurse&index={(await client.Api.Get("/v1/kv/large/?recurse")).Index}";
+        for (int round = 0; round < 2; round++) (await client.Api.Get($"{prefixWatch}&wait=10ms")).Expect(200);
         ClusterAgent survivor = cluster.FindFollower(await cluster.FindLeaderAsync(servers[0]));
         foreach (ClusterAgent server in servers.Where(server => server != survivor)) await server.KillAsync();
         await cluster.Delay(TimeSpan.FromSeconds(15));
@@ -54,6 +58,7 @@ public sealed class ReadHoldTests
                 ExpectFailureAsync(agent.Api.Get(Key), readSeconds),
                 ExpectFailureAsync(agent.Api.Get("/v1/health/service/consul?passing"), readSeconds),
                 ExpectFailureAsync(agent.Api.Get($"{Key}?index={index}"), readSeconds),
+                ExpectFailureAsync(agent.Api.Get(prefixWatch), readSeconds),
                 ExpectFailureAsync(agent.Api.Put(Key, "green"), 21),
                 ExpectFailureAsync(agent.Api.Get($"{Key}?consistent"), 7),
                 ExpectFailureAsync(agent.Api.Get($"{Key}?consistent&index={index}"), 7),
@@ -61,6 +66,9 @@ public sealed class ReadHoldTests
                 ExpectFailureAsync(agent.Api.Put($"/v1/session/renew/{session}"), 7));
         }
 
+        TimeSpan sentAt = cluster.Elapsed;
+        (await survivor.Api.Get("/v1/internal/ui/nodes")).Expect(200);
+        Assert.InRange((cluster.Elapsed - sentAt).TotalSeconds, 6.9, 8);
         await Task.WhenAll(failures);
 
         async Task ExpectFailureAsync(

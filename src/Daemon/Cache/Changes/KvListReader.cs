@@ -90,17 +90,17 @@ internal sealed class KvListReader(RpcServices services, KvListings listings, Ti
         {
             listing.Close(round);
             if (round.IsShared && result is { } ended && EndsWait(ended, rows))
-                _ = ConfirmAsync(listing, rows, latest: ended.Error is null ? ended.Value : rows, round);
+                _ = ConfirmAsync(listing, rows, latest: ended.Error is null ? ended.Value : rows, round, request.ExtraHolds);
             else round.Outcome.SetResult(null);
         }
     }
 
     /// <summary>The round's reply may predate the requests that joined it, so they share the reply to a second RPC.</summary>
-    private async Task ConfirmAsync(KvListing listing, KvListingRows rows, KvListingRows latest, KvWaitRound round)
+    private async Task ConfirmAsync(KvListing listing, KvListingRows rows, KvListingRows latest, KvWaitRound round, byte extraHolds)
     {
         try
         {
-            RpcResult<KvListingRows>? result = await FetchAsync(listing, latest, request: null);
+            RpcResult<KvListingRows>? result = await FetchAsync(listing, latest, new KeyRequest { ExtraHolds = extraHolds });
             round.Outcome.SetResult(result is { } confirmed && EndsWait(confirmed, rows) ? result : null);
         }
         catch (Exception ex)
@@ -127,24 +127,24 @@ internal sealed class KvListReader(RpcServices services, KvListings listings, Ti
     }
 
     /// <summary>Brings the rows up to date without waiting.</summary>
-    private async ValueTask<RpcResult<KvListingRows>?> FetchAsync(KvListing listing, KvListingRows rows, KeyRequest? request) =>
+    private async ValueTask<RpcResult<KvListingRows>?> FetchAsync(KvListing listing, KvListingRows rows, KeyRequest request) =>
         Apply(listing, rows, await SendAsync(listing, rows, request, s_noWait));
 
-    /// <param name="request">Null for an RPC that several requests share.</param>
-    private ValueTask<RpcResult<KvListChanges>> SendAsync(KvListing listing, KvListingRows rows, KeyRequest? request, TimeSpan wait) =>
+    private ValueTask<RpcResult<KvListChanges>> SendAsync(KvListing listing, KvListingRows rows, KeyRequest request, TimeSpan wait) =>
         services.CallAsync(KvsMethods.ListChanges, new KvListChangesRequest
         {
             Datacenter = listing.Key.Datacenter,
             Token = listing.Key.Token,
             Prefix = listing.Prefix,
             AllowStale = listing.Key.AllowStale,
-            RequireConsistent = request is { RequireConsistent: true },
+            RequireConsistent = request.RequireConsistent,
+            ExtraHolds = request.ExtraHolds,
             MinQueryIndex = rows.Position,
             View = rows.View,
             Digest = rows.Digest,
             TracksHistory = true,
             MaxQueryTime = wait,
-            Cancellation = request?.Cancellation ?? default,
+            Cancellation = request.Cancellation,
         });
 
     private RpcResult<KvListingRows>? Apply(KvListing listing, KvListingRows rows, in RpcResult<KvListChanges> reply)

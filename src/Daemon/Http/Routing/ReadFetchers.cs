@@ -46,6 +46,7 @@ internal static class ReadFetchers
         this RpcServices services, ServiceMethod<TRequest, TReply> method, TRequest request)
         where TRequest : QueryRequest
     {
+        request.ExtraHolds = 0;
         RpcResult<TReply> result = await services.ReadAsync(method, request);
         if (request.AllowStale || !RpcErrors.IsNoLeader(result.Error ?? "")) return result;
         request.AllowStale = true;
