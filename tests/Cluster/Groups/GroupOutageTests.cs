@@ -8,6 +8,23 @@ public sealed class GroupOutageTests
     private const string Web = "/v1/health/service/web?dc=global";
     private const string MissingHeader = "X-Consul-Missing-Datacenters";
 
+    [Fact]
+    public Task DNS_omits_a_failed_local_node_while_there_is_no_leader() => VirtualCluster.RunAsync(seed: 0, async cluster =>
+    {
+        ClusterAgent[] servers = await cluster.StartServersAsync(3);
+        ClusterAgent staying = await cluster.StartClientAsync(servers, """-hcl=datacenter_groups { global = ["*"] }""");
+        ClusterAgent failing = await cluster.StartClientAsync(servers);
+        foreach (ClusterAgent client in new[] { staying, failing })
+            (await client.Api.Put("/v1/agent/service/register", """{"Name":"web"}""")).Expect(200);
+        await cluster.UntilAsync(async () => (await ResolveAsync()).Length == 2, "both instances");
+
+        foreach (ClusterAgent agent in servers[1..].Append(failing)) await agent.KillAsync();
+        await cluster.UntilMemberAsync(staying, failing, GossipStatus.Failed);
+        Assert.EndsWith($" {staying.Address}", Assert.Single(await ResolveAsync()), StringComparison.Ordinal);
+
+        async Task<string[]> ResolveAsync() => (await staying.QueryDnsAsync("web.service.global.consul", "A", token: "")).Answers;
+    });
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

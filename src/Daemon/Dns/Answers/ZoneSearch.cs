@@ -242,8 +242,9 @@ internal sealed class ZoneSearch : IAliases
         RpcResult<GroupResult<CheckServiceNode>> found = await _catalog.ReadGroupAsync(request, lookup);
         if (found.Error is { } error) return Fail(ZoneResult.Failed, error, lookup);
         lookup.IsPartial = found.Value.IsPartial;
-        if (lookup.Note(found.Value)) return ZoneResult.Empty;
-        ZoneResult result = await MakeRecordsAsync(name, found.Value.Rows, datacenter: null, lookup);
+        IReadOnlyList<CheckServiceNode> rows = _catalog.DepartedNodes?.ApplyToGroup(found.Value.Rows, lookup.Settings) ?? found.Value.Rows;
+        if (lookup.Note(rows == found.Value.Rows ? found.Value : rows)) return ZoneResult.Empty;
+        ZoneResult result = await MakeRecordsAsync(name, rows, datacenter: null, lookup);
         return result.Kind == ZoneResultKind.Unknown && found.Value.IsPartial
             ? Fail(ZoneResult.Failed, found.Value.FormatEmptyError(), lookup) : result;
     }

@@ -25,6 +25,16 @@ internal sealed class DepartedNodeFilter(Func<MemberList> getMembers)
         _ => result,
     };
 
+    /// <summary>Filters the local datacenter's part of a group's instances. Their cached metadata does not show an outage.</summary>
+    public IReadOnlyList<CheckServiceNode> ApplyToGroup(IReadOnlyList<CheckServiceNode> instances, DnsSettings settings) =>
+        GetDepartedNames().Count > 0 && IsAffected(instances) ? FilterLocalPart(instances, settings) : instances;
+
+    private IReadOnlyList<CheckServiceNode> FilterLocalPart(IReadOnlyList<CheckServiceNode> instances, DnsSettings settings)
+    {
+        ILookup<bool, CheckServiceNode> byIsLocal = instances.ToLookup(instance => instance.Node.Datacenter == settings.Datacenter);
+        return [.. (IReadOnlyList<CheckServiceNode>)Apply(byIsLocal[true].ToArray(), settings.Datacenter, settings), .. byIsLocal[false]];
+    }
+
     private bool IsAffected(IReadOnlyList<CheckServiceNode> instances)
     {
         for (int i = 0; i < instances.Count; i++)
