@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Daemon.Checks;
@@ -74,6 +75,8 @@ internal sealed class ScriptLauncher(int runningMax = ScriptLauncher.RunningMax)
             ChildProcess? child = ChildProcess.Start(order.Command, out string error);
             // Register the kill here, not in the caller: the check may already be stopped, and the agent may exit immediately.
             child?.EndWith(order.NotEnded, order.Stop);
+            if (child is null && order.Command.Args is [{ Length: > 0 } line] args)
+                error = error.Replace(line, Secrets.RedactArgs(args)[0], StringComparison.Ordinal);
             order.SetResult((child, error));
         }
     }

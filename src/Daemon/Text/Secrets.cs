@@ -48,9 +48,8 @@ internal static partial class Secrets
         return (end > 0 ? SchemeAndUser().Match(url[..end]).Value + "***@" : "") + QueryValue().Replace(url[end..], "$1" + Hidden);
     }
 
-    /// <summary>Hides all words of a command but its program. A first word that assigns a variable is hidden too.</summary>
-    public static string[] RedactCommand(IEnumerable<string> words) =>
-        [.. words.Select(static (word, index) => index == 0 && !word.Contains('=', StringComparison.Ordinal) ? word : "hidden")];
+    /// <summary>Hides a check's or handler's arguments. A single one may be a whole command line, which is a common mistake.</summary>
+    public static string[] RedactArgs(IReadOnlyList<string> args) => args is [var line] ? [RedactCommand(line)] : RedactCommand(args);
 
     /// <summary>Hides all words of a shell command but its program.</summary>
     public static string RedactCommand(string line) => string.Join(' ', RedactCommand(SplitWords(line)));
@@ -73,6 +72,10 @@ internal static partial class Secrets
         !HasJoinSettings(address) ? address
         : SplitJoinCommand(address) is not { } command ? RedactJoinSettings(address)
         : "exec=" + string.Join(' ', RedactCommand(command));
+
+    /// <summary>Hides all words of a command but its program. A first word that assigns a variable is hidden too.</summary>
+    private static string[] RedactCommand(IEnumerable<string> words) =>
+        [.. words.Select(static (word, index) => index == 0 && !word.Contains('=', StringComparison.Ordinal) ? word : "hidden")];
 
     private static string[] SplitWords(string line) => line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
 

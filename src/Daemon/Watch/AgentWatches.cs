@@ -111,7 +111,7 @@ internal sealed class AgentWatches(ScriptLauncher scripts, ILoggerFactory logger
 
         IReadOnlyList<string> args = definition.Args is { Count: > 0 } own ? own
             : PlatformShell.Command(definition.Script ?? "", Environment.GetEnvironmentVariable("SHELL"));
-        object name = definition.Script is { } line ? Secrets.RedactCommand(line) : Secrets.RedactCommand(args);
+        object name = definition.Script is { } line ? Secrets.RedactCommand(line) : Secrets.RedactArgs(args);
         var script = new ScriptHandler(args, name, scripts, _logger);
         return result => script.HandleAsync(result, end);
     }

@@ -65,7 +65,8 @@ internal sealed class WatchParameters(IEnumerable<KeyValuePair<string, object?>>
     private static object? Redact(string name, object? value) => (name, value) switch
     {
         ("args" or "handler", string line) => Secrets.RedactCommand(line),
-        ("args", _) when GetTexts(value) is { } words => Secrets.RedactCommand(words),
+        ("args", _) when GetTexts(value) is { } words => Secrets.RedactArgs(words),
+        (not "key", _) when Secrets.IsSecretName(name) => Secrets.Hidden,
         (not "tag", FreeMap or IReadOnlyList<object?>) => Secrets.Hidden,
         (_, string text) => Secrets.RedactUrl(text),
         _ => value,

@@ -46,6 +46,7 @@ public sealed class ScriptCheckTests : IDisposable
     [Theory]
     [InlineData("no-such-command-here", "exec: \"no-such-command-here\": executable file not found in $PATH")]
     [InlineData("/no/such/file", "fork/exec /no/such/file: no such file or directory")]
+    [InlineData("/no/such/file -p secret", "fork/exec /no/such/file hidden hidden: no such file or directory")]
     [InlineData("/etc/passwd", "fork/exec /etc/passwd: permission denied")]
     [InlineData("", "exec: no command")]
     [InlineData("/bin/echo\0x", "fork/exec /bin/echo\0x: invalid argument")]

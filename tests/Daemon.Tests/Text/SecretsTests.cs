@@ -120,6 +120,7 @@ public sealed partial class SecretsTests
 
     [Theory]
     [InlineData($"args = [\"/bin/my check\", \"-p\", \"{Secret}\"]", """ScriptArgs":["/bin/my check","hidden","hidden"]""")]
+    [InlineData($"args = [\"probe -p {Secret}\"]", """ScriptArgs":["probe hidden hidden"]""")]
     [InlineData($"docker_container_id = \"c\", args = [\"sh\", \"-c\", \"a {Secret}\"]", """ScriptArgs":["sh","hidden","hidden"]""")]
     [InlineData($"http = \"https://host:1/path?code={Secret}&{Secret}\"", "https://host:1/path?code=")]
     [InlineData($"http = \"http://user:{Secret}/x@host/path\"", "http://user:***@host/path")]
@@ -149,6 +150,7 @@ public sealed partial class SecretsTests
     [InlineData($"handler = \"notify {Secret}\"", "\"notify hidden\"")]
     [InlineData($"handler = \"CODE={Secret} notify\"", "\"hidden hidden\"")]
     [InlineData($"token = \"{Secret}\", key = \"a/b\"", "\"key\":\"a/b\"")]
+    [InlineData($"Token = \"{Secret}\"", "\"Token\"")]
     [InlineData($"handler_type = \"http\", http_handler_config {{ header {{ X-Code = [\"{Secret}\"] }} }}", "http_handler_config")]
     [InlineData($"path = \"http://host/?code={Secret}\"", "http://host/?code=")]
     public void Error_of_a_watch_does_not_repeat_a_secret(string fields, string shown)

@@ -39,7 +39,7 @@ internal static partial class DebugConfigDefinitions
         H2PingUseTls = check.H2PingUseTls ?? check.H2Ping.Length > 0,
         Header = check.Header is { } headers ? SortedMap<IReadOnlyList<string>?>.Create(headers.Select(RedactHeader)) : null,
         Body = check.Body.Length > 0 ? Hidden : "",
-        ScriptArgs = Secrets.RedactCommand(check.ScriptArgs ?? []),
+        ScriptArgs = Secrets.RedactArgs(check.ScriptArgs ?? []),
         Http = Secrets.RedactUrl(check.Http, isMalformed: !ProbeUrl.TryParse(check.Http, out _, out _)),
         H2Ping = Secrets.RedactUrl(check.H2Ping),
         Grpc = Secrets.RedactUrl(check.Grpc),
