@@ -52,8 +52,11 @@ public sealed class RemedyMessageTests : IDisposable
     public async Task Empty_export_fails_only_if_ACLs_hide_the_prefix(string token, string isFiltered, int keyStatus, int exit)
     {
         using var agent = new StubAgent { Headers = { [PolicyHeader] = "deny", [FilteredHeader] = isFiltered } };
-        CliRun run = await agent.Respond("GET /v1/kv/app/", "", keyStatus).Run("kv", "export", $"-token={token}", "app/");
-        Assert.Equal((exit, exit == 0 ? "[]\n" : ""), (run.Exit, run.Out));
+        foreach (string prefix in (string[])["app/", ""])
+        {
+            CliRun run = await agent.Respond($"GET /v1/kv/{prefix}-", "", keyStatus).Run("kv", "export", $"-token={token}", prefix);
+            Assert.Equal((exit, exit == 0 ? "[]\n" : ""), (run.Exit, run.Out));
+        }
     }
 
     [Fact]

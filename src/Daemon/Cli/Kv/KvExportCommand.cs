@@ -47,11 +47,11 @@ internal sealed class KvExportCommand : KvCommand
 
     /// <summary>
     /// Returns whether an empty list is due to ACLs. The agent never reports that for the anonymous token, but it denies the read of a
-    /// single key. That read succeeds if the agent's default token has the permission.
+    /// single key under the prefix. That read succeeds if the agent's default token has the permission.
     /// </summary>
     private async Task<bool> IsHiddenAsync(ConsulClient client, string prefix, Reply list) => list.IsFilteredByAcls
         || (list is { IsAnonymous: true, DeniesByDefault: true }
-            && (await client.GetAsync(GetPath(prefix), new QueryText().AddIf(Shared.Stale, "stale"))).Status != 404);
+            && (await client.GetAsync(GetPath(prefix + "-"), new QueryText().AddIf(Shared.Stale, "stale"))).Status != 404);
 
     private static void Write(KvPair[] pairs, IBufferWriter<byte> output)
     {
