@@ -25,7 +25,8 @@ internal sealed class LockCommand : ClientCommand
         : base(ClientFlagSets.Server)
     {
         _childExitCode = Flags.Bool("child-exit-code", "Exit with 2 if the command fails or cannot start. "
-            + "By default its exit code is ignored, and a command that cannot start causes exit code 1.");
+            + "By default its exit code is ignored, and a command that cannot start causes exit code 1. "
+            + "The shell's exit codes 126 and 127 mean that too.");
         _limit = Flags.Int("n", "Maximum number of concurrent holders. A value above 1 uses a semaphore.", 1);
         _monitorRetry = Flags.Int("monitor-retry", "Number of retries, one second apart, on server errors while the lock is held. "
             + "0 gives up the lock immediately. Regardless of this value, the lock is lost after 15s without a session renewal.", 3);
