@@ -35,7 +35,7 @@ internal sealed class AgentDiagnosis(DoctorClient client, Diagnosis diagnosis, R
         foreach (string source in agent.IgnoredSources) ReportIgnored(source, agent.Node);
         foreach (string key in agent.SettingsAwaitingRestart.Where(key => !IsSuperseded(key, agent))) ReportChange(key, agent.Node);
         foreach ((string name, string reason) in agent.Rejections)
-            diagnosis.AddCritical(Areas.Services, $"{agent.Node} cannot sync {name} to the catalog: {reason}", FindRemedy(name, reason));
+            ReportRejection(agent, name, reason);
         CheckDisk(agent);
         if (diagnosis.IsSelected(Areas.Certificates) && !certificates.HasChecked(agent.Member.Id)) await CheckCertificateAsync(agent);
     }
@@ -114,6 +114,15 @@ internal sealed class AgentDiagnosis(DoctorClient client, Diagnosis diagnosis, R
                 diagnosis.AddCause(Areas.Certificates, message, remedies.FormatForAgent("monitor"));
             }
         }
+    }
+
+    private void ReportRejection(AgentInfo agent, string registration, string reason)
+    {
+        string message = $"{agent.Node} cannot sync {registration} to the catalog: {reason}";
+        // With a token that is set by hand, the agent would no longer enroll again.
+        if (agent.UsesAutoConfig && registration == "everything" && RpcErrors.IsTokenNotFound(reason))
+            diagnosis.AddCritical(Areas.Services, $"{message}. It needs a valid intro token", remedies.FormatForAgent("monitor"));
+        else diagnosis.AddCritical(Areas.Services, message, FindRemedy(registration, reason));
     }
 
     private string FindRemedy(string registration, string reason) =>

@@ -68,7 +68,9 @@ internal sealed class AgentInfo(JsonElement root)
     public bool RequiresGossipEncryption { get; } = IsSet(root, "EncryptVerifyIncoming") && IsSet(root, "EncryptVerifyOutgoing");
 
     /// <summary>Whether the servers issue and renew the agent's certificate.</summary>
-    public bool RenewsCertificate { get; } = IsSet(root, "AutoEncryptTLS") || root.Field("DebugConfig").Field("AutoConfig").Flag("Enabled");
+    public bool RenewsCertificate { get => field || UsesAutoConfig; } = IsSet(root, "AutoEncryptTLS");
+
+    public bool UsesAutoConfig { get; } = root.Field("DebugConfig").Field("AutoConfig").Flag("Enabled");
 
     public bool VerifiesOutgoing { get; } = IsSet(root, "VerifyOutgoing");
 
