@@ -12,9 +12,10 @@ internal readonly record struct HeapState(long Committed, long Live, long Alloca
     public static long Limit =>
         GC.GetConfigurationVariables().TryGetValue("GCHeapHardLimit", out object? limit) ? Convert.ToInt64(limit, null) : 0;
 
-    /// <summary>The runtime silently ignores a value with a unit or a prefix.</summary>
+    /// <summary>The runtime silently ignores a value with a unit.</summary>
     public static bool IsLimitVariableMalformed =>
-        Environment.GetEnvironmentVariable("DOTNET_GCHeapHardLimit") is { } value && !value.All(char.IsAsciiHexDigit);
+        Environment.GetEnvironmentVariable("DOTNET_GCHeapHardLimit") is { } value
+        && !(value.StartsWith("0x", StringComparison.Ordinal) ? value[2..] : value).All(char.IsAsciiHexDigit);
 
     public static HeapState Now()
     {
