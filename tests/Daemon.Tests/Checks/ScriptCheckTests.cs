@@ -57,13 +57,17 @@ public sealed class ScriptCheckTests : IDisposable
     public async Task Timeout_kills_the_whole_process_group()
     {
         string mark = Path.Combine(Path.GetTempPath(), Guid.NewGuid().ToString());
-        string script = $"echo started; sleep 300 & echo $! > {mark}.new; mv {mark}.new {mark}; sleep 300";
+        // The output exceeds the pipe's capacity, so the check has captured a part of it before the mark exists.
+        string script = $"printf '%02000000d' 0; sleep 300 & echo $! > {mark}.new; mv {mark}.new {mark}; sleep 300";
         var time = new FakeTimeProvider();
         using var harness = new CheckHarness(time);
         Task<CheckResult> running = harness.RunOnceAsync(Create(harness, "c", TimeSpan.FromHours(1), "/bin/sh", "-c", script));
         await time.AdvanceUntil(TimeSpan.FromMilliseconds(100), () => File.Exists(mark));
         time.Advance(TimeSpan.FromMinutes(61));
-        Assert.Equal(new CheckResult("c", "critical", "Timed out (1h0m0s) running check\n\nstarted\n"), await running);
+        CheckResult result = await running;
+        Assert.Equal("critical", result.Status);
+        Assert.StartsWith("Timed out (1h0m0s) running check\n\n", result.Output, StringComparison.Ordinal);
+        Assert.EndsWith("000", result.Output, StringComparison.Ordinal);
         int grandchild = int.Parse(File.ReadAllText(mark));
         await Until.True(() => !IsRunning(grandchild), "the grandchild ends");
         File.Delete(mark);
