@@ -64,6 +64,9 @@ internal sealed class CaTerm : IDisposable
     /// <summary>The last seen roots of the primary datacenter. Only used in secondary datacenters.</summary>
     public IndexedCARoots PrimaryRoots { get; set; } = IndexedCARoots.None;
 
+    /// <summary>Whether an operation is running.</summary>
+    public bool IsBusy => _turn.CurrentCount == 0;
+
     /// <summary>Runs an operation exclusively, and returns its error or null.</summary>
     public async ValueTask<string?> RunAsync(Func<ValueTask<string?>> operation)
     {

@@ -26,6 +26,9 @@ internal sealed partial class CertificateAuthority(ConnectContext context, ILogg
     /// <summary>The active provider and root, or null if there is none.</summary>
     public ActiveCa? Active => _term?.Active;
 
+    /// <inheritdoc cref="CaTerm.IsBusy"/>
+    internal bool IsBusy => _term is { IsBusy: true };
+
     /// <inheritdoc/>
     public async ValueTask<string?> StartAsync(CancellationToken leadership)
     {

@@ -389,7 +389,10 @@ public sealed class VaultProviderTests : IAsyncLifetime
         Assert.Equal(("bad CSR", null), ((await trial).Error, gate.Failure));
     }
 
-    /// <summary>Advances the clock only while no requests arrive. A request that times out nevertheless is retried.</summary>
+    /// <summary>
+    /// Advances the clock only while no requests arrive. A request that times out nevertheless is retried. Large steps also wait for the
+    /// CA's operation, which would otherwise time out at every attempt on a slow machine.
+    /// </summary>
     private Task AdvanceUntilAsync(TimeSpan step, Func<bool> condition)
     {
         int seen = -1;
@@ -397,7 +400,7 @@ public sealed class VaultProviderTests : IAsyncLifetime
             () =>
             {
                 if (condition()) return true;
-                if (seen == _vault.Requests.Count) _time.Advance(step);
+                if (seen == _vault.Requests.Count && !(step > TimeSpan.FromSeconds(2) && _ca.IsBusy)) _time.Advance(step);
                 seen = _vault.Requests.Count;
                 return false;
             },
