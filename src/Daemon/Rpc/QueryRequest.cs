@@ -9,6 +9,9 @@ namespace Consul.Fast.Daemon.Rpc;
 /// </summary>
 public abstract class QueryRequest : IDatacenterRequest
 {
+    /// <summary>The <see cref="MaxQueryTime"/> of a query that must not block, because zero selects the default.</summary>
+    public static readonly TimeSpan NoWait = TimeSpan.FromTicks(1);
+
     /// <summary>A server extends a wait by up to the wait time divided by this value, so that queries do not return in lockstep.</summary>
     internal const int JitterFraction = 16;
 

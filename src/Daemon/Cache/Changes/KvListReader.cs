@@ -20,9 +20,6 @@ internal sealed class KvListReader(RpcServices services, KvListings listings, Ti
     /// <summary>Bounds the revalidations of one wait, in case the change log overflows faster than an RPC returns.</summary>
     private const int WaitAttemptsMax = 3;
 
-    /// <summary>A wait time of zero would select the default.</summary>
-    private static readonly TimeSpan s_noWait = TimeSpan.FromTicks(1);
-
     /// <summary>Returns what <c>KVS.List</c> would. Deducts the time that it has waited from the request's wait time.</summary>
     public async ValueTask<RpcResult<IReadOnlyList<KvRow>>> ReadAsync(KeyRequest request)
     {
@@ -128,7 +125,7 @@ internal sealed class KvListReader(RpcServices services, KvListings listings, Ti
 
     /// <summary>Brings the rows up to date without waiting.</summary>
     private async ValueTask<RpcResult<KvListingRows>?> FetchAsync(KvListing listing, KvListingRows rows, KeyRequest request) =>
-        Apply(listing, rows, await SendAsync(listing, rows, request, s_noWait));
+        Apply(listing, rows, await SendAsync(listing, rows, request, QueryRequest.NoWait));
 
     private ValueTask<RpcResult<KvListChanges>> SendAsync(KvListing listing, KvListingRows rows, KeyRequest request, TimeSpan wait) =>
         services.CallAsync(KvsMethods.ListChanges, new KvListChangesRequest
@@ -165,6 +162,6 @@ internal sealed class KvListReader(RpcServices services, KvListings listings, Ti
     private void DeductWait(KeyRequest request, long start)
     {
         TimeSpan left = LocalWait.Get(request) - time.GetElapsedTime(start);
-        request.MaxQueryTime = left > s_noWait ? left : s_noWait;
+        request.MaxQueryTime = left > QueryRequest.NoWait ? left : QueryRequest.NoWait;
     }
 }

@@ -41,9 +41,6 @@ internal sealed class KvReplicator(
     private static readonly TimeSpan s_listingTimeout = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>A wait time of zero would select the default.</summary>
-    private static readonly TimeSpan s_noWait = TimeSpan.FromTicks(1);
-
     /// <summary>How often a full listing is compared without a reason.</summary>
     private static readonly TimeSpan s_reconcileInterval = TimeSpan.FromMinutes(10);
 
@@ -143,11 +140,13 @@ internal sealed class KvReplicator(
         if (changes.Resync && (!needsPage || changes.View != _cursor.View || changes.Index < _cursor.Index)) _cursor = (0, "");
         while (changes.Resync && _cursor.Index > 0 && _cursor.Index < changes.Index)
         {
-            result = await ReadChangesAsync(_cursor, s_noWait, leading);
+            result = await ReadChangesAsync(_cursor, QueryRequest.NoWait, leading);
             if (result.Error is not null || result.Value is not { } earlier) return result.Error;
             // After a gap or a failed write, the listing still continues, and another one follows it.
-            if (earlier.Resync || earlier.Index <= _cursor.Index || await ApplyAsync(earlier, changes.Index, leading) is not null)
-                _cursor = (0, "");
+            bool hasGap = earlier.Resync || earlier.Index <= _cursor.Index;
+            string? unwritten = hasGap ? null : await ApplyAsync(earlier, changes.Index, leading);
+            if (unwritten is not null) ReplicationLog.Failed(logger, _name, $"failed to write the keys: {unwritten}");
+            if (hasGap || unwritten is not null) _cursor = (0, "");
         }
 
         if (await (changes.Resync ? ReconcileAsync(changes, leading) : ApplyAsync(changes, changes.Index, leading)) is { } error)
