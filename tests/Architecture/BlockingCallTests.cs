@@ -80,6 +80,7 @@ public sealed class BlockingCallTests
         [("src/Daemon/Config/", Files)] = "the start; a reload runs on a work queue",
         [("src/Daemon/Host/", Files)] = "the start and the end; the configuration watch runs on a work queue",
         [("src/Daemon/Agent/Persistence/", Files)] = "runs on the agent's work queues",
+        [("src/Daemon/Agent/Certificates/Joining/JoinStore.cs", Files)] = "the start, then a work queue",
         [("src/Daemon/Agent/Certificates/Renewal/CredentialStore.cs", Files)] = "the start, then a work queue",
         [("src/Daemon/AutoJoin/CloudLookup.cs", Files)] = "runs on a work queue",
         [("src/Daemon/Files/", Files)] = "the start, commands, and work queues",

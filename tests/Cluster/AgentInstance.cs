@@ -1,5 +1,8 @@
 using System.Net;
+using Consul.Fast.Daemon.Agent.Certificates.Joining;
+using Consul.Fast.Daemon.AutoJoin;
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Config.Sources;
 using Consul.Fast.Daemon.Dns;
 using Consul.Fast.Daemon.Host;
 using Consul.Fast.Daemon.Server;
@@ -20,19 +23,10 @@ internal sealed class AgentInstance : IAsyncDisposable
     private SlowLogStore? _log;
     private KestrelServer? _http;
 
-    public AgentInstance(
-        VirtualCluster cluster, IPAddress address, Func<AgentConfig> loadConfig, AgentLogging logging, Func<TimeSpan> clockOffset)
+    private AgentInstance(IPAddress address, PausableClock time, MemoryHost host, AgentProcessContext context)
     {
-        AgentConfig config = loadConfig();
-        _address = address;
-        _time = new PausableClock(cluster.Time, clockOffset);
-        Host = cluster.Network.AddHost(address, _time);
-        var metrics = new MetricsRegistry(config.Telemetry, config.Node.Name, _time);
-        _process = new AgentProcess(new AgentProcessContext(config, logging, metrics, loadConfig, _time)
-        {
-            Network = Host,
-            WrapLog = log => _log = new SlowLogStore(log, _time),
-        });
+        (_address, _time, Host) = (address, time, host);
+        _process = new AgentProcess(context with { Network = host, WrapLog = log => _log = new SlowLogStore(log, _time) });
     }
 
     public MemoryHost Host { get; }
@@ -42,6 +36,23 @@ internal sealed class AgentInstance : IAsyncDisposable
     public Responder Dns => _process.Dns;
 
     public ServerNode? Server => _process.Server;
+
+    /// <summary>Creates the agent. A client with a join token waits for its first join.</summary>
+    /// <param name="load">Loads the configuration with the settings from the servers.</param>
+    public static async Task<AgentInstance> CreateAsync(
+        VirtualCluster cluster, IPAddress address, Func<ConfigObject?, LoadedConfig> load, AgentLogging logging, Func<TimeSpan> clockOffset,
+        CancellationToken cancellation)
+    {
+        AgentConfig config = load(null).Config;
+        var time = new PausableClock(cluster.Time, clockOffset);
+        MemoryHost host = cluster.Network.AddHost(address, time);
+        JoinEnrollment? enrollment = config.Acl.JoinToken is null ? null
+            : new(config, load, new ServerDiscovery(DiscoveryEnvironment.ForProcess(time)), time, logging.CreateLogger("agent")) { Network = host };
+        if (enrollment is not null) config = (await enrollment.ConfigureAsync(cancellation)).Config;
+        var metrics = new MetricsRegistry(config.Telemetry, config.Node.Name, time);
+        var context = new AgentProcessContext(config, logging, metrics, () => load(enrollment?.Source).Config, time) { Enrollment = enrollment };
+        return new AgentInstance(address, time, host, context);
+    }
 
     public async Task StartAsync()
     {

@@ -20,6 +20,7 @@ internal sealed class ClusterAgent : IAsyncDisposable
     private readonly LogSubscription _lines;
     private readonly StringBuilder _log = new();
     private volatile AgentInstance? _instance;
+    private volatile Func<Task>? _cancelStart;
 
     public ClusterAgent(VirtualCluster cluster, string name, IPAddress address, IEnumerable<string> flags)
     {
@@ -66,6 +67,9 @@ internal sealed class ClusterAgent : IAsyncDisposable
     /// <summary>The running agent's server role.</summary>
     public ServerNode Server => _instance!.Server!;
 
+    /// <summary>The running agent's access to the network.</summary>
+    public MemoryHost Host => _instance!.Host;
+
     public SlowLogStore RaftLog => _instance!.RaftLog!;
 
     /// <summary>The virtual duration of each sync of the Raft log, until the agent stops.</summary>
@@ -86,7 +90,19 @@ internal sealed class ClusterAgent : IAsyncDisposable
     public async Task StartAsync()
     {
         Assert.False(IsRunning, $"{Name} is already running");
-        _instance = new AgentInstance(_cluster, Address, LoadConfig, _logging, () => ClockOffset);
+        using (var stop = new CancellationTokenSource())
+        {
+            _cancelStart = stop.CancelAsync;
+            try
+            {
+                _instance = await AgentInstance.CreateAsync(_cluster, Address, LoadConfig, _logging, () => ClockOffset, stop.Token);
+            }
+            finally
+            {
+                _cancelStart = null;
+            }
+        }
+
         await _instance.StartAsync();
     }
 
@@ -110,6 +126,7 @@ internal sealed class ClusterAgent : IAsyncDisposable
     /// <summary>Shuts the agent down without leaving the cluster.</summary>
     public async Task StopAsync()
     {
+        if (_cancelStart is { } cancel) await cancel();
         if (Interlocked.Exchange(ref _instance, null) is { } instance) await instance.DisposeAsync();
     }
 
@@ -169,15 +186,16 @@ internal sealed class ClusterAgent : IAsyncDisposable
         }
     }
 
-    private AgentConfig LoadConfig()
+    private LoadedConfig LoadConfig(ConfigObject? received)
     {
         var flagSet = new FlagSet();
         var flags = new AgentFlags(flagSet);
         // The API is served by MemoryHttpServer, and no port of the real network is opened.
         string[] own = [$"-node={Name}", $"-bind={Address}", $"-data-dir={DataDirectory}", "-hcl=ports { http = -1 dns = -1 grpc = -1 }"];
         Assert.True(flagSet.TryParse([.. own, .. Flags], out string error), error);
-        ConfigInput input = flags.ToInput();
-        return AgentCommand.Prepare(ConfigLoader.Load(input, ConfigEnvironment.ForHost(new Dictionary<string, string>())).Config);
+        ConfigInput input = flags.ToInput() with { FromServers = received };
+        LoadedConfig loaded = ConfigLoader.Load(input, ConfigEnvironment.ForHost(new Dictionary<string, string>()));
+        return loaded with { Config = AgentCommand.Prepare(loaded.Config) };
     }
 
     private async Task CollectLogAsync()

@@ -67,6 +67,9 @@ internal sealed class VirtualCluster
     /// <summary>Advances the wall clock of all hosts without firing a timer, as a downtime does.</summary>
     public void Skip(TimeSpan time) => _clock.Skip(time);
 
+    /// <summary>Lets hours pass as if all hosts were frozen meanwhile, which takes no real time.</summary>
+    public void Jump(TimeSpan time) => _clock.Jump(time);
+
     public Task Delay(TimeSpan time, CancellationToken cancellation = default) => Task.Delay(time, _clock, cancellation);
 
     /// <summary>

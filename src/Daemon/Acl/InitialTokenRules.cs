@@ -4,7 +4,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Acl;
 
-/// <summary>Names and validates the tokens in <c>acl.initial_tokens</c>.</summary>
+/// <summary>Names the tokens that leaders create for hosts, and validates those in <c>acl.initial_tokens</c>.</summary>
 internal static class InitialTokenRules
 {
     public const string DnsPolicyName = "agent-dns";
@@ -12,6 +12,8 @@ internal static class InitialTokenRules
     public static string DescribeAgentToken(string node) => $"Agent token of {node}";
 
     public static string DescribeDnsToken(string node) => $"DNS token of {node}";
+
+    public static string DescribeAutoConfigToken(string node) => $"Auto Config Token for Node {GoText.Quote(node)}";
 
     /// <summary>Validates the configured tokens. Returns an error message without any secret, or null if they are valid.</summary>
     public static string? Check(AclConfig config)

@@ -11,6 +11,11 @@ internal sealed record AgentTokenKind(
     string Name, string OldName, Func<AclTokens, string> Get, Func<AclTokens, string, AclTokens> With, bool DecidesSync = false,
     string LaterName = "")
 {
+    public static readonly AgentTokenKind Agent =
+        new("agent", "acl_agent_token", static t => t.Agent, static (t, text) => t with { Agent = text }, DecidesSync: true);
+
+    public static readonly AgentTokenKind Dns = new("dns", "", static t => t.Dns, static (t, text) => t with { Dns = text });
+
     /// <summary>All token types that can be changed at runtime, in token file order.</summary>
     public static readonly IReadOnlyList<AgentTokenKind> All =
     [
@@ -18,10 +23,10 @@ internal sealed record AgentTokenKind(
         new("agent_master", "acl_agent_master_token", static t => t.AgentMaster, static (t, text) => t with { AgentMaster = text },
             LaterName: "agent_recovery"),
         new("default", "acl_token", static t => t.Default, static (t, text) => t with { Default = text }, DecidesSync: true),
-        new("agent", "acl_agent_token", static t => t.Agent, static (t, text) => t with { Agent = text }, DecidesSync: true),
+        Agent,
         new("config_file_service_registration", "", static t => t.FileRegistration, static (t, text) => t with { FileRegistration = text },
             DecidesSync: true),
-        new("dns", "", static t => t.Dns, static (t, text) => t with { Dns = text }),
+        Dns,
     ];
 
     public static AgentTokenKind? Find(string name) => name.Length == 0 ? null

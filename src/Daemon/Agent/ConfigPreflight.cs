@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Agent.Certificates;
+using Consul.Fast.Daemon.Agent.Certificates.Joining;
 using Consul.Fast.Daemon.Agent.Certificates.Renewal;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Definitions;
@@ -40,6 +41,7 @@ internal sealed record ConfigPreflight(IReadOnlyList<string> Errors, IReadOnlyLi
     /// <summary>A TLS error is only a warning, because a configuration is often validated on a host without the certificates.</summary>
     private static string? FindTlsError(AgentConfig config, List<string> warnings)
     {
+        if (config.Acl.JoinToken is not null) return JoinStore.Check(config);
         try
         {
             warnings.AddRange(AgentTls.Load(config, NullLogger.Instance).DescribeInvalidIssuers(DateTimeOffset.UtcNow));

@@ -139,18 +139,19 @@ internal sealed class TokenStore(ILogger? logger = null)
         return error;
     }
 
-    /// <summary>Replaces the server-issued agent token with its successor, unless the operator has set a different token.</summary>
-    public Task ReplaceAutoConfigTokensAsync(string last, string next) => _changes.RunAsync(() => ReplaceAutoConfigTokens(last, next));
+    /// <summary>Replaces a token from the servers with its successor, unless the operator has set a different token.</summary>
+    public Task ReplaceIssuedAsync(AgentTokenKind kind, string last, string next) =>
+        _changes.RunAsync(() => ReplaceIssued(kind, last, next));
 
-    private void ReplaceAutoConfigTokens(string last, string next)
+    private void ReplaceIssued(AgentTokenKind kind, string last, string next)
     {
         lock (_changing)
         {
-            if (_tokens.Agent != last) return;
-            _tokens = _tokens with { Agent = next };
+            if (kind.Get(_tokens) != last) return;
+            _tokens = kind.With(_tokens, next);
         }
 
-        SyncWanted?.Invoke();
+        if (kind.DecidesSync) SyncWanted?.Invoke();
     }
 
     private void WarnOfDropped(AclTokens set, AclTokens unsaved)

@@ -9,7 +9,7 @@ internal static class CommandTopics
         ("Services and health checks", ["catalog", "checks", "maint", "services"]),
         ("Keys, locks and events", ["event", "exec", "kv", "lock", "watch"]),
         ("Service mesh", ["config", "connect", "intention", "peering"]),
-        ("Security", ["acl", "keygen", "keyring", "login", "logout", "tls"]),
+        ("Security", ["acl", "join-token", "keygen", "keyring", "login", "logout", "tls"]),
         ("Cluster operation", ["force-leave", "join", "leave", "members", "migrate", "operator", "reload", "snapshot", "validate"]),
         ("Diagnostics", ["bench", "debug", "info", "monitor", "rtt", "troubleshoot", "version"]),
     ];

@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Config.Build;
 using Consul.Fast.Daemon.Config.Image;
+using Consul.Fast.Daemon.Config.JoinTokens;
 using Consul.Fast.Daemon.Config.Origins;
 using Consul.Fast.Daemon.Config.Schema;
 using Consul.Fast.Daemon.Config.Sources;
@@ -14,8 +15,8 @@ namespace Consul.Fast.Daemon.Config;
 internal sealed record ConfigInput(
     ConfigObject Flags, IReadOnlyList<string> Files, string? Format, IReadOnlyList<string> Hcl, bool? Dev, bool DefinitionsOnly = false)
 {
-    /// <summary>Settings received from the servers, not yet decoded. They have the lowest precedence.</summary>
-    public ConfigObject? AutoConfig { get; init; }
+    /// <summary>Settings received from the servers, not yet decoded. Every local source overrides them.</summary>
+    public ConfigObject? FromServers { get; init; }
 
     /// <inheritdoc cref="ConfigBuilder.MayImport"/>
     public bool MayImport { get; init; } = true;
@@ -92,6 +93,7 @@ internal static class ConfigLoader
             warnings.Add($"{string.Join(", ", paths)} has no configuration file. To create one for each host, run: consul-fast init -h");
         var imageSettings = new ImageSettings(image, environment, warnings);
         if (image.IsImage) imageSettings.AppendTo(layers, devMode);
+        if (JoinTokenSettings.CreateLayer(layers, environment, devMode) is { } implied) layers.Insert(0, implied);
         ConfigObject merged = SourceMerger.Merge(layers, warnings);
         layers.Insert(0, Preset.CreateLayer(new ConfigReader(merged, environment, devMode)));
         AclBuilder.AddImpliedKeys(merged);
@@ -123,7 +125,8 @@ internal static class ConfigLoader
             ],
         };
         string? omission = new OmittedSettings(image, imageSettings, layers, config).FindError(imageFiles?.Omitted ?? []);
-        string? gap = new MissingProtections(merged, layers).FindError(config, environment.Variables);
+        string? gap = new MissingProtections(merged, layers).FindError(config, environment.Variables)
+            ?? JoinTokenSettings.FindStartError(config);
         config = config with { StartError = unreadFile ?? omission ?? gap ?? config.StartError };
         return new LoadedConfig(config, warnings, notYet, merged, environment)
         {
@@ -148,8 +151,8 @@ internal static class ConfigLoader
             Assignments = input.Assignments,
         };
         List<ConfigLayer> layers = [];
-        if (input.AutoConfig is { } autoConfig)
-            layers.Add(new(ConfigLayerKind.Servers, Servers, SourceDecoder.Decode(autoConfig, Servers)));
+        if (input.FromServers is { } received)
+            layers.Add(new(ConfigLayerKind.Servers, Servers, SourceDecoder.Decode(received, Servers)));
         // Top-level lists come first, so that entries from flags precede entries from files in a concatenated list.
         layers.AddRange(TopLevelLists(flags, wanted: true), TopLevelLists(set, wanted: true), TopLevelLists(variables, wanted: true));
         layers.AddRange(files);

@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Config.Build;
+using Consul.Fast.Daemon.Config.JoinTokens;
 using Consul.Fast.Daemon.Config.Schema;
 using Consul.Fast.Daemon.Config.Sources;
 
@@ -15,6 +16,8 @@ internal static class ConfigReload
     /// <exception cref="ConfigException">The reloadable keys conflict with the startup value of another key.</exception>
     public static AgentConfig Apply(LoadedConfig startup, LoadedConfig next)
     {
+        if (startup.Config.Acl.JoinToken is null != next.Config.Acl.JoinToken is null)
+            throw new ConfigException($"{JoinTokenSettings.Key} cannot be added to or removed from a running agent");
         List<string> waiting = [];
         ConfigObject source = Combine(startup.Source, next.Source, SchemaNode.Root, waiting) ?? new ConfigObject();
         AgentConfig config;

@@ -1,10 +1,12 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using Consul.Fast.Daemon.Agent.Certificates;
+using Consul.Fast.Daemon.Agent.Certificates.Joining;
 using Consul.Fast.Daemon.Agent.Certificates.Renewal;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Files;
 using Consul.Fast.Daemon.Pki;
+using Consul.Fast.Daemon.Pki.Agents;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Net.Timers;
@@ -26,7 +28,7 @@ internal sealed class AgentCertificates : IAsyncDisposable
     {
         (_context, _pools, _logger) = (context, pools, context.Logging.CreateLogger("agent.auto_renew"));
         AgentConfig config = context.Config;
-        Store = config.AutoRenew is null ? null : new CredentialStore(config, _logger);
+        Store = config.AutoRenew is null ? null : Joined?.OpenCredentials(config, _logger) ?? new CredentialStore(config, _logger);
         Tls = AgentTls.Load(Redirect(config), context.Logging.CreateLogger("agent.tlsutil"), context.Time);
         if (Store is null) return;
         ICertificateSource source = config.Server.Enabled
@@ -39,6 +41,12 @@ internal sealed class AgentCertificates : IAsyncDisposable
 
     /// <summary>Null if <c>auto_renew</c> is disabled.</summary>
     public CredentialStore? Store { get; }
+
+    /// <summary>Null if <c>auto_renew</c> is disabled. Only a server may call it.</summary>
+    public Func<Issuance>? GetIssuance => Store is { } store ? () => new(store.Current.Issuer!, store.Config.AutoRenew!.Lifetime) : null;
+
+    /// <summary>Null if the agent has no join token.</summary>
+    private JoinStore? Joined => (_context.Enrollment as JoinEnrollment)?.Store;
 
     /// <inheritdoc cref="CredentialStore.Redirect"/>
     public AgentConfig Redirect(AgentConfig config) => Store?.Redirect(config) ?? config;
@@ -76,6 +84,7 @@ internal sealed class AgentCertificates : IAsyncDisposable
     {
         try
         {
+            if (config.Acl.JoinToken is { IsForServer: true } token && config.Server.Enabled) Joined!.AdoptIssuer(token);
             Store?.Reload(config);
             return Tls.Reload(Redirect(config));
         }

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using Consul.Fast.Daemon.Agent;
 using Consul.Fast.Daemon.Agent.Certificates;
+using Consul.Fast.Daemon.Agent.Certificates.Joining;
 using Consul.Fast.Daemon.Agent.Certificates.Renewal;
 using Consul.Fast.Daemon.AutoJoin;
 using Consul.Fast.Daemon.Cli;
@@ -120,11 +121,7 @@ internal sealed class AgentCommand : ICommand
         using ResourceGauges? resources = config.Server.Enabled ? new(metrics, TimeProvider.System, ResourceUsage.ReadProcess) : null;
         using var hostGauges = HostGauges.Start(config, metrics, TimeProvider.System, logger);
         logging.Start(config.Logging.Json ? "" : Banner.Format(config));
-        AutoConfigEnrollment? servers = config.AutoConfig.Enabled
-            ? new(
-                config, Load, new ServerDiscovery(DiscoveryEnvironment.ForProcess(TimeProvider.System)), TimeProvider.System,
-                logging.CreateLogger("agent.auto_config"))
-            : null;
+        IServerSettings? servers = CreateEnrollment(config, Load, logging);
         LoadedConfig running = loaded with { Config = config };
         int stopExitCode = SystemdService.GetStopExitCode(Environment.GetEnvironmentVariable);
         var start = new StartStep(signals.Caught, logger, stopExitCode);
@@ -136,7 +133,7 @@ internal sealed class AgentCommand : ICommand
             {
                 ConfigFiles = GetWatchedPaths(environment.Variables),
                 ReadRestartConfig = () => Load(servers?.Source).Config,
-                AutoConfig = servers,
+                Enrollment = servers,
                 StopExitCode = stopExitCode,
                 Runtime = RuntimeDirectory.Find(context.Environment, logger),
                 Demo = _demo.Value,
@@ -148,9 +145,9 @@ internal sealed class AgentCommand : ICommand
         return exitCode.Value;
 
         // Reloads the configuration, preserving the node ID.
-        LoadedConfig Load(ConfigObject? autoConfig)
+        LoadedConfig Load(ConfigObject? received)
         {
-            LoadedConfig next = ConfigLoader.Load(_flags.ToInput() with { AutoConfig = autoConfig }, environment);
+            LoadedConfig next = ConfigLoader.Load(_flags.ToInput() with { FromServers = received }, environment);
             return next with { Config = next.Config with { Node = next.Config.Node with { Id = config.Node.Id } } };
         }
 
@@ -180,6 +177,17 @@ internal sealed class AgentCommand : ICommand
             else logger.StartFailed(e);
             return ExitCode.Error;
         }
+    }
+
+    /// <summary>Returns null for an agent whose configuration is complete without the servers.</summary>
+    private static IServerSettings? CreateEnrollment(AgentConfig config, Func<ConfigObject, LoadedConfig> load, AgentLogging logging)
+    {
+        if (!config.AutoConfig.Enabled && config.Acl.JoinToken is null) return null;
+        TimeProvider time = TimeProvider.System;
+        var discovery = new ServerDiscovery(DiscoveryEnvironment.ForProcess(time));
+        return config.AutoConfig.Enabled
+            ? new AutoConfigEnrollment(config, load, discovery, time, logging.CreateLogger("agent.auto_config"))
+            : new JoinEnrollment(config, load, discovery, time, logging.CreateLogger(JoinEnrollment.LoggerName));
     }
 
     private string[] GetWatchedPaths(IReadOnlyDictionary<string, string> variables) =>
@@ -238,7 +246,7 @@ internal sealed class AgentCommand : ICommand
         StartupWarnings.LogForSources(loaded, printer);
         StartupWarnings.LogForHost(config, printer);
         StartupChecks.Check(config);
-        if (CredentialStore.Check(config) is { } unusable) throw new ConfigException(unusable);
+        if (config.Acl.JoinToken is null && CredentialStore.Check(config) is { } unusable) throw new ConfigException(unusable);
         var preflight = ConfigPreflight.Run(config);
         foreach (string warning in preflight.Warnings) printer.ConfigWarning(warning);
         string[] errors = [.. StartupChecks.DryRun(config), .. preflight.Errors, .. _strict.Value ? UnusedInput.Describe(config) : []];

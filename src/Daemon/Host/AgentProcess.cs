@@ -1,6 +1,7 @@
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Agent;
 using Consul.Fast.Daemon.Agent.Certificates;
+using Consul.Fast.Daemon.Agent.Certificates.Joining;
 using Consul.Fast.Daemon.Agent.Execution;
 using Consul.Fast.Daemon.Audit;
 using Consul.Fast.Daemon.AutoJoin;
@@ -72,6 +73,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
     private ConfigWatch? _files;
     private readonly AgentCertificate? _certificate;
     private readonly CaRootsWatcher? _trust;
+    private readonly JoinLoop? _joinLoop;
     private readonly Lazy<Task> _leave;
     private volatile AgentConfig _config;
     private volatile bool _hasStartedWatches;
@@ -132,6 +134,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         if (_audit is not null) Routes.Audit = new HttpAudit(_audit, callers);
         _http = new HttpServer(
             Routes, CreateHttpOptions(config), context.Logging.CreateLogger("agent.http"), _tls.Https, _history?.Requests);
+        _joinLoop = context.Enrollment is JoinEnrollment enrollment ? CreateJoinLoop(enrollment) : null;
         _dns = CreateDnsServer(services);
         _grpc = CreateGrpcPorts(callers);
         _watches = new AgentWatches(_local.Scripts, context.Logging, context.Time);
@@ -184,6 +187,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         _coordinates?.Start();
         _externalChecks?.Start();
         _certificate?.Start();
+        _joinLoop?.Start();
         _trust?.Start();
         _files?.Start();
     }
@@ -312,7 +316,10 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         var dependencies = new ServerDependencies(
             _config, _pools.Lan, _pools.Wan, () => _tokens.AgentMaster, _pools.Cluster, _tls.Cluster, () => _tokens.Replication, _timers,
             _context.Time, _context.Metrics, _context.Logging, _context.Network, _context.WrapLog, _certificates.AddRenewalMethods,
-            _memory.Replies);
+            _memory.Replies)
+        {
+            GetIssuance = _certificates.GetIssuance,
+        };
         var server = new ServerNode(dependencies, _audit);
         server.LeaveWhenExcluded(LeaveAsync);
         _ = server.ExitWhenRaftFailsAsync(() => _ended.TrySetResult(Cli.ExitCode.Error));
@@ -378,10 +385,11 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
     private AgentCertificate? CreateCertificate(ClientNode client)
     {
         ILogger logger = _context.Logging.CreateLogger("agent.auto_config");
-        if (_context.AutoConfig is { } autoConfig) autoConfig.TokenReplaced = _tokens.ReplaceAutoConfigTokensAsync;
+        var autoConfig = _context.Enrollment as AutoConfigEnrollment;
+        autoConfig?.TokenReplaced = (last, next) => _tokens.ReplaceIssuedAsync(AgentTokenKind.Agent, last, next);
         Enrollment? enrollment = _config.AutoEncrypt.Tls
             ? new AutoEncryptEnrollment(_config, () => _tokens.Agent, _discovery, _context.Time, logger) { Network = _context.Network }
-            : _context.AutoConfig;
+            : autoConfig;
         return enrollment is null ? null : new AgentCertificate(
             enrollment, _tls, _caches.Leaves, _caches.Cache, () => _tokens.Agent, () => client.Servers.Head?.EndPoint, _context.Time,
             logger)
@@ -392,6 +400,13 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         };
     }
 
+    private JoinLoop CreateJoinLoop(JoinEnrollment enrollment) =>
+        new(enrollment, _certificates.Store!, _pools, _tokens, _context.Time, _context.Logging.CreateLogger(JoinEnrollment.LoggerName))
+        {
+            GetSyncRejection = () => _local.Agent.Syncer.Rejection,
+            GetLeader = Server is { } server ? () => server.Consensus.Status.LeaderAddress : null,
+        };
+
     private DnsServer CreateDnsServer(RpcServices servers)
     {
         ILogger logger = _context.Logging.CreateLogger("agent.dns");
@@ -400,6 +415,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
             Fallback = IsServer ? null : new OutageFallback(_config, servers, _local.Agent.State, _timers, _context.Metrics),
             DepartedNodes = new DepartedNodeFilter(() => _pools.Lan.Members),
             GroupReader = _caches.GroupReader,
+            TokenNotFound = _joinLoop is null ? null : _joinLoop.OnDnsTokenNotFound,
         };
         var responder = new Responder(_config, catalog, VersionToRead, _context.Time, _context.Metrics, logger);
         return new DnsServer(_config, responder, _timers, logger);
@@ -454,6 +470,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         Server?.StopWaitingForDisk();
         _files?.Dispose();
         if (_externalChecks is not null) await _externalChecks.DisposeAsync();
+        if (_joinLoop is not null) await _joinLoop.DisposeAsync();
         await _certificates.DisposeAsync();
         _watches.Dispose();
         _history?.Dispose();

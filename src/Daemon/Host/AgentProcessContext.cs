@@ -29,8 +29,8 @@ internal sealed record AgentProcessContext(
     /// <summary>Files and directories that the configuration is read from.</summary>
     public IReadOnlyList<string> ConfigFiles { get; init; } = [];
 
-    /// <summary>Holds the settings that a client with <c>auto_config</c> received from the servers; null for all other agents.</summary>
-    public AutoConfigEnrollment? AutoConfig { get; init; }
+    /// <summary>Holds the settings that an agent with <c>auto_config</c> or a join token has received; null for other agents.</summary>
+    public IServerSettings? Enrollment { get; init; }
 
     /// <summary>The exit code when a signal stops the agent without a leave. See <see cref="SystemdService"/>.</summary>
     public int StopExitCode { get; init; } = Cli.ExitCode.Error;

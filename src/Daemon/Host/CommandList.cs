@@ -12,6 +12,7 @@ using Consul.Fast.Daemon.Cli.Doctor;
 using Consul.Fast.Daemon.Cli.Execution;
 using Consul.Fast.Daemon.Cli.Init;
 using Consul.Fast.Daemon.Cli.Intentions;
+using Consul.Fast.Daemon.Cli.JoinTokens;
 using Consul.Fast.Daemon.Cli.Kv;
 using Consul.Fast.Daemon.Cli.Locking;
 using Consul.Fast.Daemon.Cli.Login;
@@ -64,6 +65,7 @@ internal static class CommandList
         new IntentionListCommand(),
         new IntentionMatchCommand(),
         new JoinCommand(),
+        .. JoinTokens(),
         new KeygenCommand(),
         new KeyringCommand(),
         .. Keys(),
@@ -160,6 +162,14 @@ internal static class CommandList
         new ServicesExportedServicesCommand(),
         new ServicesHealthCommand(),
         new ServicesRegisterCommand(),
+    ];
+
+    private static IReadOnlyList<ICommand> JoinTokens() =>
+    [
+        Group("join-token", "Manages the tokens with which clients join", "A client token admits client agents to a secured cluster."),
+        new JoinTokenCreateCommand(),
+        new JoinTokenDeleteCommand(),
+        new JoinTokenListCommand(),
     ];
 
     private static IReadOnlyList<ICommand> Snapshots() =>

@@ -1,6 +1,7 @@
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Agent;
 using Consul.Fast.Daemon.Agent.Certificates;
+using Consul.Fast.Daemon.Agent.Certificates.Joining;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Dns;
@@ -33,7 +34,8 @@ internal static class StartupChecks
         if (IntroTokens.Check(config.AutoConfig) is { } problem) throw new ConfigException(problem);
         if (InitialTokenRules.Check(config.Acl) is { } error) throw new ConfigException(error);
         // Load the certificates early: like Consul, the agent reports unusable certificates before other errors.
-        _ = AgentTls.Load(config, NullLogger.Instance);
+        if (config.Acl.JoinToken is null) _ = AgentTls.Load(config, NullLogger.Instance);
+        else if (JoinStore.Check(config) is { } unusable) throw new ConfigException(unusable);
         if (ServerStorage.IsOnDisk(config)) DataDirectory.CheckVolume(config.Node.DataDir);
         if (!config.Server.Enabled) return;
         ServerStorage.CheckOwner(config);

@@ -37,6 +37,9 @@ internal static class StartupWarnings
         foreach (ServiceDefinition service in config.ServiceDefinitions) LogForService(service, service.Name, config, logger);
         foreach (CheckType check in config.CheckDefinitions) LogForCheck(check, check.Name, config, logger);
         if (AgentWatches.Read(config).Any(static watch => watch.Script is not null)) logger.WatchHandlerDeprecated();
+
+        // The files of a join token do not exist before the first start.
+        if (config.Acl.JoinToken is not null) return;
         var tls = AgentTls.Load(config, logger);
         // With automatic renewal, the configured certificate is only the first one, and may have expired.
         if (config.AutoRenew is not null) return;

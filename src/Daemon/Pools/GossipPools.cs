@@ -5,6 +5,7 @@ using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Telemetry;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Gossip.Node;
+using Consul.Fast.Gossip.Wire.Security;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Net.Platform;
 using Consul.Fast.Net.Tasks;
@@ -275,6 +276,10 @@ internal sealed class GossipPools : IAsyncDisposable
         if (error is not null) PoolLog.NotRemoved(_logger, node, error);
         return error;
     }
+
+    /// <summary>Replaces this agent's keys in both pools, without notifying another member.</summary>
+    public Task ReplaceKeysAsync(Keyring keys) =>
+        Task.WhenAll(_lan.ReplaceKeysAsync(keys), _wan?.ReplaceKeysAsync(keys) ?? Task.CompletedTask);
 
     /// <summary>Returns the pools' statistics: the <c>serf_lan</c> and <c>serf_wan</c> groups.</summary>
     public async Task<IReadOnlyList<StatGroup>> StatsAsync()

@@ -28,12 +28,12 @@ internal sealed class KeyringFile(string path, ILogger logger, TimeProvider time
     private Task _writing = Task.CompletedTask;
     private bool _isWriting;
 
-    /// <summary>Creates the file with a single key, on one line.</summary>
+    /// <summary>Creates the file, on one line.</summary>
     /// <exception cref="IOException">The file cannot be written.</exception>
-    public static void Create(string path, GossipKey key)
+    public static void Create(string path, params ImmutableArray<GossipKey> keys)
     {
         PlatformFiles.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
-        AtomicFile.Write(path, Format([key], default), durable: true);
+        AtomicFile.Write(path, Format(keys, default), durable: true);
     }
 
     /// <summary>Reads the keys from a file. Returns null and an error if they are unusable.</summary>

@@ -93,6 +93,9 @@ internal sealed class LocalPool(Member self, Keyring? keyring, ForeignServerFilt
 
     public Task<KeyReport?> ListKeysAsync(byte relayFactor = 0) => Node.ListKeysAsync(relayFactor);
 
+    /// <inheritdoc cref="GossipNode.ReplaceKeysAsync"/>
+    public Task ReplaceKeysAsync(Keyring keys) => Node.ReplaceKeysAsync(keys);
+
     /// <summary>Returns a node's coordinate, or null if the pool has not started.</summary>
     public Task<NodeCoordinate?> CoordinateAsync(string? node = null) =>
         _node?.CoordinateAsync(node) ?? Task.FromResult<NodeCoordinate?>(null);

@@ -134,6 +134,13 @@ internal sealed record ServerTags
     /// <summary>Formats the server for log messages.</summary>
     public override string ToString() => $"{Name} (Addr: tcp/{Address}) (DC: {Datacenter})";
 
+    /// <summary>Returns the names and addresses of the servers that have not left.</summary>
+    public static (string Name, IPAddress Address)[] ListAddresses(MemberList members) =>
+    [
+        .. members.Servers.Where(static member => member.Status != MemberStatus.Left && TryRead(member, out _))
+            .Select(static member => (member.Name, member.Address)),
+    ];
+
     /// <summary>Parses a member's tags. Returns false if the member is not a server.</summary>
     public static bool TryRead(Member member, out ServerTags server)
     {

@@ -3,6 +3,7 @@ using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Pki.Agents;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Server.Load;
@@ -27,7 +28,11 @@ namespace Consul.Fast.Daemon.Server;
 internal sealed record ServerDependencies(
     AgentConfig Config, LocalPool Lan, IGossipPool? Wan, Func<string> MasterToken, ClusterIdentity Cluster, TlsSource Tls,
     Func<string> ReplicationToken, TimerWheel Timers, TimeProvider Time, MetricsRegistry Metrics, ILoggerFactory Loggers, INetwork Network,
-    Func<ILogStore, ILogStore>? WrapLog, Action<MethodTable> AddRenewalMethods, ReplyBudget Replies);
+    Func<ILogStore, ILogStore>? WrapLog, Action<MethodTable> AddRenewalMethods, ReplyBudget Replies)
+{
+    /// <summary>Null if <c>auto_renew</c> is disabled.</summary>
+    public Func<Issuance>? GetIssuance { get; init; }
+}
 
 /// <summary>The immutable context that a server's services and leader routines are built from. It is complete before any of them.</summary>
 internal sealed class ServerContext(

@@ -93,6 +93,7 @@ internal sealed class ServerNode : IAgentRole
         var backups = new Deferred<BackupWriter>();
         _firstReplication = new FirstReplicationGuard(server, rpc.Commands, FederationBackups.Open(server, backups), server.Logger);
         var acl = ServerAcl.Create(rpc, methods, _firstReplication);
+        var joins = new ServerJoins(server, acl.Context);
         var mesh = ServerMesh.Create(rpc, methods, acl.Failures, _firstReplication);
         var federation = ServerFederation.Create(rpc, methods, acl.Failures);
         var keyReplication = new KvReplication(rpc, server.CreateLogger("agent.server.replication"));
@@ -100,8 +101,8 @@ internal sealed class ServerNode : IAgentRole
         _peering = new ServerPeering(rpc, methods, mesh.Signing);
         var leadership = ServerLeadership.Create(rpc,
         [
-            _firstReplication, .. acl.LeaderRoutines, mesh.Ca, federation.LeaderRoutine, .. mesh.ConfigRoutines, keyReplication,
-            .. _peering.Routines,
+            _firstReplication, .. acl.LeaderRoutines, .. joins.LeaderRoutines, mesh.Ca, federation.LeaderRoutine, .. mesh.ConfigRoutines,
+            keyReplication, .. _peering.Routines,
         ]);
         (KeyringService keyrings, CoordinateBatcher coordinates) = AddCoreServices(rpc, methods, leadership);
         var snapshots = new SnapshotService(
@@ -125,7 +126,8 @@ internal sealed class ServerNode : IAgentRole
         Overload = OverloadGuard.Create(config, server.Tokens, time, metrics, loggers);
         Sampler = CreateSampler();
         RpcRegistry registry = methods.OnWire(routed.Others, time, Sampler, Overload);
-        RpcRegistry insecure = InsecureServices.CreateRegistry(server, routed.Others, autoConfig, audit);
+        RpcRegistry insecure =
+            InsecureServices.CreateRegistry(server, routed.Others, autoConfig, joins.CreateService(routed.Leader), audit);
         _port = new RpcPort(config, registry, insecure, routed.Others.Snapshots, raft, grpc, agent.Replies, tls, timers, metrics, loggers);
         _gauges = new ServerGauges(server, leadership.Sessions, lan, raft.Storage.Log, metrics, server.Logger);
         _diskGauges = new DiskGauges(config.Node.DevMode ? "" : config.Node.DataDir, metrics, time);

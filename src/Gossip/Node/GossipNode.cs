@@ -187,6 +187,15 @@ public sealed class GossipNode : IGossipPool, IAsyncDisposable
 
     public Task<KeyReport?> ListKeysAsync(byte relayFactor = 0) => KeysAsync(KeyOperation.List, default, relayFactor);
 
+    /// <summary>Replaces the keys of this node only. A query would disclose them to the members that have the old keys.</summary>
+    public Task ReplaceKeysAsync(Keyring keys) => _loop.OnLoop(() =>
+    {
+        Keyring own = Keyring ?? throw new InvalidOperationException("The pool is not encrypted.");
+        own.Replace(keys);
+        _options.KeyringChanged?.Invoke(own);
+        return true;
+    });
+
     public Task<NodeCoordinate?> CoordinateAsync(string? node = null) => _loop.OnLoop(() =>
     {
         if (node is null || node == _options.Name) return From(_loop.Core.OwnCoordinate);

@@ -86,6 +86,9 @@ public static partial class RpcErrors
     public static bool HasCause(string error, string message) =>
         error.EndsWith(message, StringComparison.Ordinal) && (GetCause(error).Length == message.Length || NeverArrived(error));
 
+    /// <summary>Returns an error without the prefixes that RPCs and Raft proposals add.</summary>
+    public static ReadOnlySpan<char> GetCause(string error) => error.AsSpan(CausePrefixes().Match(error).Length);
+
     /// <summary>Like <see cref="HasCause"/>, for a message that is followed by details.</summary>
     public static bool HasCausePrefix(string error, string prefix) => GetCause(error).StartsWith(prefix, StringComparison.Ordinal);
 
@@ -184,8 +187,6 @@ public static partial class RpcErrors
             ? "codec.decoder: the request cannot be decoded"
             : $"codec.decoder: Only encoded map or array can be decoded into a struct. (valueType: {kind:x})";
     }
-
-    private static ReadOnlySpan<char> GetCause(string error) => error.AsSpan(CausePrefixes().Match(error).Length);
 
     /// <summary>
     /// Returns whether an error contains a message outside of double quotes. This is for messages with arbitrary prefixes, where a missed

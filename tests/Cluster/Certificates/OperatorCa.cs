@@ -10,7 +10,6 @@ internal sealed class OperatorCa : IDisposable
     private const int Days = 365;
 
     private readonly ClusterCa _ca = ClusterCa.Create(Days);
-    private readonly Dictionary<ClusterAgent, HostIdentity> _hosts = [];
     private readonly string _directory;
 
     public OperatorCa(VirtualCluster cluster, string name)
@@ -31,7 +30,7 @@ internal sealed class OperatorCa : IDisposable
     /// <summary>Creates an agent's files, and makes it verify all RPCs.</summary>
     public void Configure(ClusterAgent agent, string datacenter = "dc1")
     {
-        HostIdentity host = _hosts[agent] = new HostIdentity(agent.Name, datacenter, agent.Address, agent.Flags.Contains("-server"));
+        var host = new HostIdentity(agent.Name, datacenter, agent.Address, agent.Flags.Contains("-server"));
         string directory = Path.Combine(_directory, agent.Name);
         Directory.CreateDirectory(Path.Combine(directory, "tls"));
         CredentialFile.ReplaceAll(_ca.CreateHostFiles(directory, host, host.CreateNaming(), Days));
@@ -51,7 +50,7 @@ internal sealed class OperatorCa : IDisposable
     public void FinishRotation() => _ca.FinishRotation(_directory);
 
     /// <summary>Returns the body of a request that gives a server the current history.</summary>
-    public string CreateIssuer(ClusterAgent server) => _ca.CreateIssuer(_hosts[server]).ToPem();
+    public string CreateIssuer(ClusterAgent server) => _ca.CreateIssuer(server.Name).ToPem();
 
     public void Dispose() => _ca.Dispose();
 

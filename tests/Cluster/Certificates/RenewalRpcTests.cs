@@ -26,7 +26,7 @@ public sealed class RenewalRpcTests
         Assert.All([.. secure.Methods, .. insecure.Methods], (RpcMethod method) => Assert.Contains(method.Name, declared));
         Assert.DoesNotContain(secure.Methods, IsInsecure);
         Assert.Equal(
-            ["AutoConfig.InitialConfiguration", "AutoEncrypt.Sign", "AutoRenew.History", "AutoRenew.Renew"],
+            ["AutoConfig.InitialConfiguration", "AutoEncrypt.Sign", "AutoRenew.History", "AutoRenew.Join", "AutoRenew.Renew"],
             insecure.Methods.Select(static method => method.Name));
         Assert.All(insecure.Methods, method => Assert.True(IsInsecure(method), method.Name));
     });

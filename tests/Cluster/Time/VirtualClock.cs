@@ -33,6 +33,9 @@ internal sealed partial class VirtualClock : TimeProvider
     /// <summary>Advances only the wall clock.</summary>
     public void Skip(TimeSpan time) => Interlocked.Add(ref _skippedTicks, time.Ticks);
 
+    /// <summary>Advances the time in one step. The timers that become due fire once, however many periods have passed.</summary>
+    public void Jump(TimeSpan time) => Interlocked.Add(ref _elapsedTicks, time.Ticks);
+
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {
         var timer = new VirtualTimer(this, () => callback(state));
@@ -76,8 +79,8 @@ internal sealed partial class VirtualClock : TimeProvider
         lock (_gate)
         {
             if (_timers.Min is not { } first) return false;
-            Volatile.Write(ref _elapsedTicks, first.Order.Due);
-            while (_timers.Min is { } timer && timer.Order.Due == _elapsedTicks)
+            Volatile.Write(ref _elapsedTicks, Math.Max(first.Order.Due, _elapsedTicks));
+            while (_timers.Min is { } timer && timer.Order.Due <= _elapsedTicks)
             {
                 Schedule(timer, timer.Period > TimeSpan.Zero ? timer.Period : Timeout.InfiniteTimeSpan);
                 ThreadPool.UnsafeQueueUserWorkItem(timer, preferLocal: false);

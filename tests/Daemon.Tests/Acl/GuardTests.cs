@@ -41,7 +41,7 @@ public sealed class GuardTests(ITestOutputHelper output)
         string[] ownToken =
         [
             "PreparedQuery.Execute", "PreparedQuery.ExecuteRemote", "PeerStream.ExchangeSecret", "PeerStream.SignServer",
-            "AutoConfig.InitialConfiguration", "AutoEncrypt.Sign",
+            "AutoConfig.InitialConfiguration", "AutoEncrypt.Sign", "AutoRenew.Join",
         ];
         Assert.All(
             declared.Where(method => method.Permission.IsOpen && !ownToken.Contains(method.Name)),

@@ -28,7 +28,7 @@ public sealed class EverySourceTests : IDisposable
     [Fact]
     [Trait("Suite", "Long")]
     public void Every_key_has_one_meaning_and_the_documented_precedence() =>
-        Assert.All(KeyTable.All().Where(static key => key.Type != KeyType.Block), key =>
+        Assert.All(KeyTableTests.SingleSettings.Where(static key => key.Type != KeyType.Block), key =>
         {
             string sample = KeyTableTests.GetSample(key);
             Input[] inputs = [.. Spell(key, sample)];

@@ -107,7 +107,10 @@ public sealed class KeyTableTests
         ["snapshot_schedule."] = "snapshot_schedule { path = \"backups\" }",
     };
 
-    public static TheoryData<string> Paths => [.. KeyTable.All().Select(static key => key.Path)];
+    /// <summary>A join token implies many other settings, and has its own tests.</summary>
+    internal static IEnumerable<ConfigKey> SingleSettings => KeyTable.All().Where(static key => key.Path != "acl.join_token");
+
+    public static TheoryData<string> Paths => [.. SingleSettings.Select(static key => key.Path)];
 
     [Fact]
     public void Every_recorded_key_is_in_the_table_with_its_type()

@@ -21,7 +21,7 @@ public sealed class ClientRenewalRulesTests : IDisposable
     [Fact]
     public void Expired_certificate_of_a_retired_CA_is_renewed_with_its_names()
     {
-        string pem = _cluster.Ca.CreateIssuer(TestClusterCa.Server)
+        string pem = _cluster.Ca.CreateIssuer(TestClusterCa.Server.Name)
             .Certify(TestClusterCa.Client.CreateNaming(), _key.PublicKey, DateTimeOffset.UtcNow.AddMinutes(-30), TimeSpan.FromMinutes(1));
         X509Certificate2[] expired = CertificateChains.Parse(pem, "");
         _cluster.Rotate();
@@ -74,7 +74,7 @@ public sealed class ClientRenewalRulesTests : IDisposable
     }
 
     private X509Certificate2[] Issue(ClusterCa ca, CertificateNaming naming, DateTimeOffset now) =>
-        CertificateChains.Parse(ca.CreateIssuer(TestClusterCa.Server).Certify(naming, _key.PublicKey, now, TimeSpan.FromDays(90)), "");
+        CertificateChains.Parse(ca.CreateIssuer(TestClusterCa.Server.Name).Certify(naming, _key.PublicKey, now, TimeSpan.FromDays(90)), "");
 
     private CertificateNaming Approve(string node, X509Certificate2[] chain, SigningKey signer)
     {

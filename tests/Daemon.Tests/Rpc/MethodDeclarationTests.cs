@@ -48,6 +48,7 @@ public sealed class MethodDeclarationTests
         AutoConfig.InitialConfiguration Anywhere rate:Exempt audited
         AutoEncrypt.Sign Anywhere rate:Exempt audited
         AutoRenew.History Anywhere rate:Exempt
+        AutoRenew.Join Anywhere rate:Exempt audited
         AutoRenew.Renew Anywhere rate:Exempt audited
         Catalog.Deregister Leader rate:Write write audited queues
         Catalog.GatewayServices Read rate:Read queues

@@ -39,7 +39,7 @@ internal sealed class RenewingCluster : IDisposable
     /// <param name="hosts">A name that starts with "s" is a server.</param>
     public async Task InitAsync(params string[] hosts)
     {
-        foreach (string host in hosts) (_addresses[host], _homes[host]) = (Loopback.PrivateAddress(), Leftovers.NewFolder(host));
+        foreach (string host in hosts) AddHost(host);
         await RunAsync(["init", .. hosts.Select(host => $"-{(host[0] == 's' ? "server" : "client")}={host}={_addresses[host]}")]);
     }
 
@@ -53,23 +53,31 @@ internal sealed class RenewingCluster : IDisposable
     /// <summary>Copies the operator's directory to another name, for <c>-dir</c>.</summary>
     public void CopyDirectory(string name) => Copy(GetPath(""), Path.Combine(_folder, name));
 
+    /// <summary>Creates join tokens instead of host directories.</summary>
+    public Task InitTokensAsync(params string[] servers)
+    {
+        foreach (string server in servers) AddHost(server);
+        return RunAsync(["init", $"-http-addr={_addresses[servers[0]]}"]);
+    }
+
     public void Start(params string[] hosts)
     {
+        foreach (string host in hosts) Launch(host, $"-config-dir={_homes[host]}");
+    }
+
+    /// <param name="file">The token's file in the operator's directory.</param>
+    public void StartWithToken(string file, params string[] hosts)
+    {
+        string[] servers = [.. _addresses.Keys.Where(static host => host[0] == 's')];
         foreach (string host in hosts)
         {
-            var start = new ProcessStartInfo(ProgramFile.FullPath, ["agent", $"-config-dir={_homes[host]}"])
-            {
-                RedirectStandardOutput = true,
-                RedirectStandardError = true,
-            };
-            start.Environment.Remove(ProgramFile.Variable);
-            // Raft timeouts of one second would cause elections on a loaded test machine.
-            start.Environment["CONSUL_FAST_PERFORMANCE__RAFT_MULTIPLIER"] = "5";
-            start.Environment["CONSUL_FAST_LIMITS__HTTPS_HANDSHAKE_TIMEOUT"] = "1m";
-            if (host[0] == 's') start.Environment["CONSUL_FAST_AUTO_RENEW__LIFETIME"] = Lifetime;
-            Process agent = Process.Start(start)!;
-            _agents.Add(host, (agent, new ProcessOutput(agent)));
-            Leftovers.NoteProcess(_homes[host], agent.Id);
+            if (!_addresses.ContainsKey(host)) AddHost(host);
+            Launch(host,
+            [
+                $"-set=acl.join_token={File.ReadAllText(GetPath(file)).Trim()}", $"-node={host}", $"-data-dir={_homes[host]}/data",
+                $"-bind={_addresses[host]}", $"-client={_addresses[host]}", .. servers.Select(server => $"-retry-join={_addresses[server]}"),
+                .. host[0] == 's' ? ["-server", $"-bootstrap-expect={servers.Length}"] : (string[])[],
+            ]);
         }
     }
 
@@ -149,6 +157,22 @@ internal sealed class RenewingCluster : IDisposable
             Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
             File.Copy(file, copy, overwrite: true);
         }
+    }
+
+    private void AddHost(string host) => (_addresses[host], _homes[host]) = (Loopback.PrivateAddress(), Leftovers.NewFolder(host));
+
+    private void Launch(string host, params string[] flags)
+    {
+        var start = new ProcessStartInfo(ProgramFile.FullPath, ["agent", .. flags]) { RedirectStandardOutput = true, RedirectStandardError = true };
+        start.Environment.Remove(ProgramFile.Variable);
+
+        // Raft timeouts of one second would cause elections on a loaded test machine.
+        start.Environment["CONSUL_FAST_PERFORMANCE__RAFT_MULTIPLIER"] = "5";
+        start.Environment["CONSUL_FAST_LIMITS__HTTPS_HANDSHAKE_TIMEOUT"] = "1m";
+        if (host[0] == 's') start.Environment["CONSUL_FAST_AUTO_RENEW__LIFETIME"] = Lifetime;
+        Process agent = Process.Start(start)!;
+        _agents.Add(host, (agent, new ProcessOutput(agent)));
+        Leftovers.NoteProcess(_homes[host], agent.Id);
     }
 
     private string FormatLogs() =>

@@ -24,7 +24,7 @@ namespace Consul.Fast.Daemon.Agent.Certificates;
 /// <param name="load">Loads the configuration, merged with the settings from the servers.</param>
 internal sealed class AutoConfigEnrollment(
     AgentConfig config, Func<ConfigObject, LoadedConfig> load, IServerDiscovery discovery, TimeProvider time, ILogger logger)
-    : Enrollment("auto-config", config.AutoConfig.DnsSans, config.AutoConfig.IpSans, config, discovery, time, logger)
+    : Enrollment("auto-config", config.AutoConfig.DnsSans, config.AutoConfig.IpSans, config, discovery, time, logger), IServerSettings
 {
     /// <summary>The longest that unresponsive servers delay the start of an agent that has persisted settings.</summary>
     private static readonly TimeSpan s_refreshTimeout = TimeSpan.FromSeconds(30);
@@ -41,7 +41,7 @@ internal sealed class AutoConfigEnrollment(
     /// <summary>Called with the old and the new agent token after the agent has enrolled again.</summary>
     public Func<string, string, Task>? TokenReplaced { get; set; }
 
-    /// <summary>The latest settings from the servers, as a configuration source.</summary>
+    /// <inheritdoc/>
     public ConfigObject Source => AutoConfigSource.ToConfigObject(_received.Config, _moreJoinAddresses);
 
     /// <summary>The agent token from the servers; empty without ACLs.</summary>
@@ -49,12 +49,7 @@ internal sealed class AutoConfigEnrollment(
 
     protected override string HostsKey => "auto_config.server_addresses";
 
-    protected override IReadOnlyList<string> HostEntries => Config.AutoConfig.ServerAddresses;
-
-    /// <summary>
-    /// Returns the agent's effective configuration, using the persisted settings if available and otherwise fetching them from the servers.
-    /// </summary>
-    /// <inheritdoc cref="Enrollment.FirstAsync" path="/exception"/>
+    /// <inheritdoc/>
     public async Task<LoadedConfig> ConfigureAsync(CancellationToken cancellation)
     {
         if (_file?.Read() is { } persisted && IsOfThisNode(persisted.Config!))
@@ -81,6 +76,9 @@ internal sealed class AutoConfigEnrollment(
 
     public override Task RenewedAsync(IssuedCert certificate, RpcResult<IndexedCARoots> roots) =>
         KeepAsync(_received with { Certificate = certificate, CaRoots = AutoConfigRoots.From(roots.Value, roots.Meta.Index) });
+
+    protected override Task<List<IPEndPoint>> FindServersAsync(EnrollmentServers servers, CancellationToken cancellation) =>
+        servers.ResolveAsync(Config.AutoConfig.ServerAddresses, cancellation);
 
     protected override async Task<SignedResponse?> RequestAsync(
         RpcPool pool, IPEndPoint server, string csr, string key, CancellationToken cancellation)

@@ -5,7 +5,6 @@ using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Net;
-using Consul.Fast.Net.Names;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Agent.Certificates;
@@ -25,8 +24,6 @@ internal sealed class AutoEncryptEnrollment(
     private AutoConfigResponse _persisted = new();
 
     protected override string HostsKey => "retry_join";
-
-    protected override IReadOnlyList<string> HostEntries => [.. Config.Join.StartLan, .. Config.Join.RetryLan];
 
     /// <summary>
     /// Restores the certificate even if it has expired, because local checks and the HTTP API don't need it. Does not restore trust: the
@@ -55,18 +52,8 @@ internal sealed class AutoEncryptEnrollment(
     public override Task RenewedAsync(IssuedCert certificate, RpcResult<IndexedCARoots> roots) =>
         PersistAsync(_persisted with { Certificate = certificate });
 
-    /// <summary>Drops the ports, which are gossip ports.</summary>
-    protected override IReadOnlyList<string> ToRpcAddresses(IReadOnlyList<string> found)
-    {
-        List<string> hosts = [];
-        foreach (string text in found)
-        {
-            string address = text[(text.IndexOf('/', StringComparison.Ordinal) + 1)..];
-            if (HostPort.Split(address, Config.Ports.Server, out string host, out _) is null) hosts.Add(host);
-        }
-
-        return hosts;
-    }
+    protected override Task<List<IPEndPoint>> FindServersAsync(EnrollmentServers servers, CancellationToken cancellation) =>
+        servers.ResolveJoinListsAsync(Config.Join, cancellation);
 
     protected override async Task<SignedResponse?> RequestAsync(
         RpcPool pool, IPEndPoint server, string csr, string key, CancellationToken cancellation)

@@ -76,13 +76,7 @@ internal abstract class Enrollment(
         // The trust domain is unknown until a server replies.
         string csr = SigningRequest.Create(new SpiffeAgent("unknown", datacenter, Names.Node), key, Names.DnsNames, Names.Addresses);
         List<IPEndPoint> servers = known is null ? [] : [known];
-        IReadOnlyList<string> hosts = ToRpcAddresses(await discovery.ExpandAsync(kind, HostEntries, logger, cancellation));
-        foreach (ResolvedJoin found in await new JoinAddresses(() => Config.Ports.Server).ResolveAsync(hosts, cancellation))
-        {
-            if (found.Error is { } error) CertificateLog.NotResolved(logger, error);
-            servers.AddRange(found.Addresses.Select(static one => one.Address));
-        }
-
+        servers.AddRange(await FindServersAsync(new EnrollmentServers(kind, Config.Ports.Server, discovery, logger), cancellation));
         if (servers.Count == 0) CertificateLog.NoServers(logger, kind, HostsKey);
         using var timers = new TimerWheel(time);
         var dialer = new RpcDialer(ServerDialers.Create(Config, tls, Network));
@@ -101,11 +95,8 @@ internal abstract class Enrollment(
     /// <summary>The config key that lists the servers.</summary>
     protected abstract string HostsKey { get; }
 
-    /// <summary>The configured addresses and cloud auto-join entries of the servers.</summary>
-    protected abstract IReadOnlyList<string> HostEntries { get; }
-
-    /// <summary>Converts configured and discovered addresses to server addresses, each with an optional RPC port.</summary>
-    protected virtual IReadOnlyList<string> ToRpcAddresses(IReadOnlyList<string> found) => found;
+    /// <summary>Resolves the servers that <see cref="HostsKey"/> lists.</summary>
+    protected abstract Task<List<IPEndPoint>> FindServersAsync(EnrollmentServers servers, CancellationToken cancellation);
 
     /// <summary>Requests a certificate from one server. On failure, logs the error and returns null.</summary>
     /// <param name="key">The private key, which is attached to the result and never sent to the server.</param>

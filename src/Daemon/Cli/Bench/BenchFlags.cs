@@ -37,6 +37,9 @@ internal sealed class BenchFlags(FlagSet flags)
     private readonly Flag<string> _prefix = flags.String("prefix", "Writes the test keys under this `folder` instead of at the top level.");
     private readonly Flag<string> _dnsAddress =
         flags.String("dns-addr", "The `address` for -work=dns, as IP:PORT. The default is the agent's DNS address.");
+    private readonly Flag<string> _joinToken = flags.String(
+        "join-token-file", "Gets the certificate for -work=clients with the client token in this `file`. Creates no host token.");
+
     private readonly Flag<bool> _ramp = flags.Bool(
         "ramp", "Doubles -rate, or -connections for watch and clients, until a step has errors, an election or a high p99. "
         + "If the first step fails, halves the load until a step holds. Up to three further steps bisect the last one.");
@@ -83,6 +86,8 @@ internal sealed class BenchFlags(FlagSet flags)
     public string Prefix => _prefix.Value.Trim('/') is { Length: > 0 } folder ? folder + "/" : "";
 
     public IPEndPoint? DnsAddress => IPEndPoint.TryParse(_dnsAddress.Value, out IPEndPoint? address) && address.Port > 0 ? address : null;
+
+    public string JoinTokenFile => _joinToken.Value;
 
     public bool IsRamp => _ramp.Value;
 
@@ -141,6 +146,7 @@ internal sealed class BenchFlags(FlagSet flags)
         if (Prefix.Split('/').SkipLast(1).Any(static part => part is "" or "." or ".."))
             return "-prefix must not contain \"//\", or a folder named \".\" or \"..\"";
         if (_dnsAddress.IsSet && (Work != "dns" || DnsAddress is null)) return "-dns-addr needs -work=dns, and must be IP:PORT";
+        if (_joinToken.IsSet && Work != "clients") return "-join-token-file needs -work=clients";
         if (IsFanOut && _rate.Value != 0) return $"-work={Work} has no rate; set its load with -connections";
         if (_rampMax.IsSet && !IsRamp) return "-ramp-max needs -ramp";
         if (_sources.IsSet && Work == "dns") return "-source-addr has no use with -work=dns, which opens no connections";

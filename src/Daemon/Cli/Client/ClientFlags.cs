@@ -18,6 +18,9 @@ internal sealed class ClientFlags
     /// <summary>The variable in which <c>env.sh</c> lists the addresses of all servers, separated by spaces.</summary>
     public const string ServersVariable = "CONSUL_HTTP_SERVERS";
 
+    /// <summary>The name that those servers must have in their certificates, because a client agent can claim an address.</summary>
+    public const string ServersNameVariable = "CONSUL_HTTP_SERVERS_NAME";
+
     private const string SslVariable = "CONSUL_HTTP_SSL";
     private const string CaFileVariable = "CONSUL_CACERT";
     private const string CaPathVariable = "CONSUL_CAPATH";
@@ -72,7 +75,7 @@ internal sealed class ClientFlags
     /// <summary>Returns the other servers, if the address is one that the environment lists and no flag has selected.</summary>
     public string[] GetOtherServers(CommandContext context)
     {
-        string[] servers = (context.Environment(ServersVariable) ?? "").Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        string[] servers = ListServers(context);
         string address = Pick(_address, "CONSUL_HTTP_ADDR", context);
         return _address.Value.Length == 0 && servers.Contains(address) ? [.. servers.Except([address])] : [];
     }
@@ -97,11 +100,17 @@ internal sealed class ClientFlags
         CaPath = Pick(_caPath, CaPathVariable, context),
         ClientCert = Pick(_clientCert, "CONSUL_CLIENT_CERT", context),
         ClientKey = Pick(_clientKey, "CONSUL_CLIENT_KEY", context),
-        TlsServerName = Pick(_tlsServerName, "CONSUL_TLS_SERVER_NAME", context),
+        TlsServerName = Pick(_tlsServerName, "CONSUL_TLS_SERVER_NAME", context) is { Length: > 0 } name ? name : GetServersName(context),
         Datacenter = Datacenter,
         Partition = context.Environment("CONSUL_PARTITION") ?? "",
         Namespace = _namespace is null ? "" : Pick(_namespace, "CONSUL_NAMESPACE", context),
     };
+
+    private string GetServersName(CommandContext context) =>
+        ListServers(context).Contains(Pick(_address, "CONSUL_HTTP_ADDR", context)) ? context.Environment(ServersNameVariable) ?? "" : "";
+
+    private static string[] ListServers(CommandContext context) =>
+        (context.Environment(ServersVariable) ?? "").Split(' ', StringSplitOptions.RemoveEmptyEntries);
 
     /// <summary>
     /// Returns the flag value, falling back to the environment. An empty flag counts as unset, since scripts pass one when they have no

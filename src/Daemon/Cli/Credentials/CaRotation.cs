@@ -84,7 +84,8 @@ internal sealed class CaRotation : IDisposable
             return new(member.Name, "has not renewed its certificate yet; its log has the reason", canRenew);
         }
 
-        if (!_sent.TryGetValue(member.Name, out Reply? reply)) return new(member.Name, "has no host directory", IsTemporary: false);
+        if ((_sent.GetValueOrDefault(member.Name) ?? _sent.GetValueOrDefault(member.Address)) is not { } reply)
+            return new(member.Name, $"has no host directory, and no -server flag has its address, {member.Address}", IsTemporary: false);
         return new(member.Name, reply.Error ?? "has not renewed its certificate yet", !IsRejection(reply));
     }
 

@@ -119,12 +119,12 @@ internal sealed class ClusterCa : IDisposable
             new(Path.Combine(hostDirectory, HostKeyFile), issued.Key),
         ];
         if (History is null) return files;
-        if (host.IsServer) files.Add(new(Path.Combine(hostDirectory, HostIssuerFile), CreateIssuer(host).ToPem()));
+        if (host.IsServer) files.Add(new(Path.Combine(hostDirectory, HostIssuerFile), CreateIssuer(host.Name).ToPem()));
         files.Add(new(Path.Combine(hostDirectory, HostConfigFile), FormatConfig(host), IsPublic: true));
         return files;
     }
 
-    public Issuer CreateIssuer(HostIdentity server) => Issuer.Create(_ca, _crossCertificate, History!, server.Name, DateTimeOffset.UtcNow);
+    public Issuer CreateIssuer(string name) => Issuer.Create(_ca, _crossCertificate, History!, name, DateTimeOffset.UtcNow);
 
     public void CheckNotExpired()
     {

@@ -68,7 +68,7 @@ internal sealed record HostCredentials(string Directory, HostIdentity Identity, 
     {
         try
         {
-            return System.IO.Directory.GetDirectories(hostsDirectory);
+            return Path.Exists(hostsDirectory) ? System.IO.Directory.GetDirectories(hostsDirectory) : [];
         }
         catch (Exception ex) when (GoErrors.IsFileError(ex))
         {

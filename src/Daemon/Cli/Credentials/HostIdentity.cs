@@ -1,5 +1,6 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
+using Consul.Fast.Daemon.Config.JoinTokens;
 using Consul.Fast.Daemon.Pki.Agents;
 
 namespace Consul.Fast.Daemon.Cli.Credentials;
@@ -7,8 +8,8 @@ namespace Consul.Fast.Daemon.Cli.Credentials;
 /// <summary>What a host's certificate identifies.</summary>
 internal sealed record HostIdentity(string Name, string Datacenter, IPAddress Address, bool IsServer)
 {
-    /// <summary>Agents accept only a certificate for server.DATACENTER.consul as a server's. A host name has no dots.</summary>
-    public string RoleName => $"{(IsServer ? "server" : "client")}.{Datacenter}.consul";
+    /// <summary>A host name has no dots, so it cannot be mistaken for this name.</summary>
+    public string RoleName => IsServer ? RoleNames.GetServer(Datacenter) : RoleNames.GetClient(Datacenter);
 
     public string[] DnsNames => IsServer ? [RoleName, $"{Name}.{RoleName}", Name, "localhost"] : [RoleName, Name, "localhost"];
 

@@ -21,6 +21,7 @@ internal sealed class InitRotateCaCommand : CredentialsCommand
     private readonly Flag<bool> _force;
     private readonly Flag<bool> _keepsOld;
     private readonly Flag<bool> _finishes;
+    private readonly Flag<List<string>> _servers;
 
     public InitRotateCaCommand()
     {
@@ -28,6 +29,7 @@ internal sealed class InitRotateCaCommand : CredentialsCommand
         _force = Flags.Bool("force", "Retire the old CA after the wait, even if agents may still use it. Servers then reject them.");
         _keepsOld = Flags.Bool("keep-old", "Trust both CAs until -finish, so that HTTPS clients have time to get new certificates.");
         _finishes = Flags.Bool("finish", "Retire the old CA of an unfinished rotation. Never creates a CA.");
+        _servers = Flags.Strings("server", "The `IP` address of a server that has a join token. Repeat it for each such server.");
     }
 
     public override string Name => "init rotate-ca";
@@ -53,14 +55,19 @@ internal sealed class InitRotateCaCommand : CredentialsCommand
           After a leak, retire the old CA immediately:
 
               $ consul-fast init rotate-ca
+
+          Name the servers that have a join token, because a thief can pose as a server
+          in gossip. The command also replaces DIR/server.token:
+
+              $ consul-fast init rotate-ca -server=10.0.0.1 -server=10.0.0.2 \
+                  -server=10.0.0.3
         """;
 
     protected override async Task RunAsync(
         string[] arguments, ClusterDirectory directory, ClusterCa ca, List<HostCredentials> hosts, CommandContext context)
     {
         if (arguments.Length > 0) throw new CommandException($"Unexpected argument {GoText.Quote(arguments[0])}.");
-        HostIdentity[] servers = [.. hosts.Select(static host => host.Identity).Where(static host => host.IsServer)];
-        if (servers.Length == 0) throw new CommandException($"{directory.Hosts} has no server.");
+        HostIdentity[] servers = ListServers(directory, hosts);
         if (_keepsOld.Value && (_finishes.Value || _force.Value))
             throw new CommandException("-keep-old cannot be combined with -finish or -force, which retire the old CA.");
         bool resumes = ca.History is { IsRotating: true };
@@ -79,6 +86,7 @@ internal sealed class InitRotateCaCommand : CredentialsCommand
 
         if (!resumes) ca.StartRotation(directory.Admin, Days);
         ReplaceFiles(directory, ca, hosts);
+        if (_servers.IsSet) new ServerTokenFile(directory, _keepsOld.Value ? context.Out : TextWriter.Null).ReplaceIssuer(ca);
         string id = CertificateChains.GetKeyId(ca.History!.Newest);
         context.Out.WriteLine($"1/3 {(resumes ? "Resuming the rotation to" : "Created")} the CA {id}, which expires at {ca.NotAfter:u}");
 
@@ -99,11 +107,31 @@ internal sealed class InitRotateCaCommand : CredentialsCommand
             """);
     }
 
+    /// <summary>A server with a join token has its address as its name.</summary>
+    private HostIdentity[] ListServers(ClusterDirectory directory, List<HostCredentials> hosts)
+    {
+        ClusterDescription cluster = directory.ReadCluster();
+        if (cluster.HasServerToken != _servers.IsSet)
+        {
+            throw new CommandException(_servers.IsSet ? "-server is only for a cluster whose servers have a join token."
+                : "Name each server with -server=IP. Take the addresses from your own records, because a thief can pose as a server.");
+        }
+
+        HostIdentity[] servers =
+        [
+            .. hosts.Select(static host => host.Identity).Where(static host => host.IsServer),
+            .. _servers.Value.Select(static text => NewHost.ParseHostAddress("-server", text)).Distinct()
+                .Select(address => new HostIdentity(address.ToString(), cluster.Primary.Name, address, IsServer: true)),
+        ];
+        return servers.Length > 0 ? servers : throw new CommandException($"{directory.Hosts} has no server.");
+    }
+
     private async Task RetireAsync(
         CaRotation rotation, ClusterDirectory directory, ClusterCa ca, List<HostCredentials> hosts, CommandContext context)
     {
         ca.FinishRotation(directory.Admin);
         ReplaceFiles(directory, ca, hosts);
+        if (_servers.IsSet) new ServerTokenFile(directory, context.Out).ReplaceIssuer(ca);
         Dictionary<string, string> failed = await rotation.SendIssuersAsync();
         context.Out.WriteLine("3/3 Retired the old CA");
         if (!_finishes.Value)
@@ -120,8 +148,11 @@ internal sealed class InitRotateCaCommand : CredentialsCommand
     private static void WarnAboutServers(Dictionary<string, string> failed, ClusterDirectory directory, TextWriter errors)
     {
         foreach ((string server, string error) in failed)
-            errors.WriteLine($"Warning: {server} was not updated: {error}\nOnce it runs: consul-fast init renew {server}");
-        if (failed.Count > 0) errors.WriteLine($"Alternatively, copy each such server's directory from {directory.Hosts} to it.");
+        {
+            errors.WriteLine($"Warning: {server} was not updated: {error}");
+            errors.WriteLine(!Directory.Exists(directory.GetHostDirectory(server)) ? $"Start it with the new {directory.ServerTokenFile}."
+                : $"Once it runs: consul-fast init renew {server}\nAlternatively, copy {directory.GetHostDirectory(server)} to it.");
+        }
     }
 
     private async Task WaitAsync(CaRotation rotation, ClusterDirectory directory, CommandContext context)

@@ -23,11 +23,10 @@ internal sealed class ServerConnection : IDisposable
     {
         X509ChainPolicy policy = ChainPolicies.Create([.. cas]);
         policy.VerificationFlags = X509VerificationFlags.IgnoreNotTimeValid;
-        ClientSettings settings = directory.CreateClientSettings(DatacenterDescription.FormatUrl(server.Address)) with
+        ClientSettings settings = directory.CreateClientSettings(DatacenterDescription.FormatUrl(server.Address), server.Datacenter) with
         {
             CaFile = "",
             ChainPolicy = policy,
-            TlsServerName = server.RoleName,
             SecureConnectTimeout = TimeSpan.FromSeconds(3),
         };
         (_client, Server) = (RunningCluster.CreateClient(settings), server);
@@ -38,7 +37,7 @@ internal sealed class ServerConnection : IDisposable
     /// <exception cref="CommandException">The server has a later CA history than the directory, or an earlier clock.</exception>
     public async Task<Reply> SendIssuerAsync(ClusterCa ca)
     {
-        using var body = new ByteArrayContent(Encoding.UTF8.GetBytes(ca.CreateIssuer(Server).ToPem()));
+        using var body = new ByteArrayContent(Encoding.UTF8.GetBytes(ca.CreateIssuer(Server.Name).ToPem()));
         Reply reply = await SendAsync(HttpMethod.Put, AgentIssuerEndpoint.Path, body);
         string reason = Encoding.UTF8.GetString(reply.Body).Trim();
         return (HttpStatusCode)reply.Status switch

@@ -168,7 +168,8 @@ internal sealed class CertificateDiagnosis(DoctorClient client, Diagnosis diagno
             diagnosis.AddWarning(
                 Areas.Certificates,
                 $"the certificate of {server.Member.Name} is from another CA than those of the other servers. "
-                + "Finish the CA rotation if one is in progress; otherwise renew the certificate",
+                + "Finish the CA rotation if one is in progress; otherwise renew the certificate, or start a server that has a join token "
+                + "with the current server.token",
                 FormatRenewal(server.Member));
         }
     }

@@ -95,6 +95,8 @@ internal sealed class DoctorChecks(DoctorClient client, Diagnosis diagnosis, Rem
         if (lacksLeader && diagnosis.IsSelected(s_needStaleReads) && await _election.HoldsStaleReadsAsync())
             diagnosis.MarkUnknown(s_needStaleReads, "not checked, because a restarted server serves no data until it has a leader");
         else await CheckStoredDataAsync(agent, servers.ShortOfMemory);
+        if (agent is { HasAcls: true } && !lacksLeader && servers.ShortOfMemory is null)
+            await new DepartedTokenDiagnosis(client, diagnosis, remedies).RunAsync();
         if (agent is not null) await new DnsDiagnosis(client, diagnosis, remedies).RunAsync(agent);
     }
 

@@ -15,13 +15,12 @@ namespace Consul.Fast.Daemon.Cli.Init;
 /// <param name="DataDirectory">The value of <c>-data-dir</c>; empty for the default.</param>
 internal sealed record AgentConfigText(ClusterDescription Cluster, string Datacenter, string GossipKey, string DataDirectory)
 {
-    public const int HttpsPort = 8501;
     public const string PackageDataDirectory = "/var/lib/consul-fast";
 
-    private const string DynamicUpdates = """
+    private static readonly string s_dynamicUpdates = $$"""
 
         # Envoy sidecars get new certificates and intentions without closing their connections.
-        xds { dynamic_updates = true }
+        xds { dynamic_updates = {{SecuredSettings.Format("xds.dynamic_updates")}} }
 
         """;
 
@@ -50,7 +49,7 @@ internal sealed record AgentConfigText(ClusterDescription Cluster, string Datace
 
     /// <summary>Formats a host's <c>agent.hcl</c>. It never lets a server form a cluster; see <see cref="BootstrapText"/>.</summary>
     public string FormatAgent(NewHost host) =>
-        FormatCommon(host) + (Cluster.UsesDynamicUpdates ? DynamicUpdates : "") + (UsesNewestApi ? FormatApiVersion() : "")
+        FormatCommon(host) + (Cluster.UsesDynamicUpdates ? s_dynamicUpdates : "") + (UsesNewestApi ? FormatApiVersion() : "")
         + (host.IsServer ? FormatServer(host) : Cluster.ServesStaleDns ? FormatStaleDns() : "")
         + (IsSecondary ? $"\nprimary_datacenter = \"{Cluster.Primary.Name}\"\n" : "")
         + (host.IsServer && Cluster.Datacenters.Count > 1 ? $"retry_join_wan = {FormatAddresses(Cluster.GetWanPeers(Datacenter))}\n" : "");
@@ -70,7 +69,7 @@ internal sealed record AgentConfigText(ClusterDescription Cluster, string Datace
 
         bind_addr      = "{{host.Address}}"
         retry_join     = {{FormatAddresses(Cluster.Get(Datacenter).Addresses.Except([host.Address]))}}
-        retry_interval = "5s"
+        retry_interval = {{SecuredSettings.Format("retry_interval")}}
 
         # Plain HTTP (8500) and DNS (8600) are for programs on this machine. Other machines use HTTPS.
         client_addr = "{{(host.IsLoopback ? host.Address : IPAddress.Loopback)}}"
@@ -78,7 +77,7 @@ internal sealed record AgentConfigText(ClusterDescription Cluster, string Datace
           https = "{{host.Address}}"
         }
         ports {
-          https = {{HttpsPort}}
+          https = {{SecuredSettings.Format("ports.https")}}
         }
 
         # The gossip key. After the first start, the agent uses the keyring in its data directory.
@@ -88,14 +87,14 @@ internal sealed record AgentConfigText(ClusterDescription Cluster, string Datace
         ca_file                = "{{ConfigDirectoryPaths.Prefix}}{{ClusterCa.HostCaFile}}"
         cert_file              = "{{ConfigDirectoryPaths.Prefix}}{{ClusterCa.HostCertificateFile}}"
         key_file               = "{{ConfigDirectoryPaths.Prefix}}{{ClusterCa.HostKeyFile}}"
-        verify_incoming_rpc    = true
-        verify_outgoing        = true
-        verify_server_hostname = true
+        verify_incoming_rpc    = {{SecuredSettings.Format("verify_incoming_rpc")}}
+        verify_outgoing        = {{SecuredSettings.Format("verify_outgoing")}}
+        verify_server_hostname = {{SecuredSettings.Format("verify_server_hostname")}}
 
         acl {
-          enabled                  = true
-          default_policy           = "deny"
-          enable_token_persistence = true{{(Cluster.RestrictsEscapeHatches ? "\n  restrict_escape_hatches  = true" : "")}}
+          enabled                  = {{SecuredSettings.Format("acl.enabled")}}
+          default_policy           = {{SecuredSettings.Format("acl.default_policy")}}
+          enable_token_persistence = {{SecuredSettings.Format("acl.enable_token_persistence")}}{{FormatEscapeHatches()}}
           tokens {
             # Registers this node.
             agent = "{{host.AgentToken}}"
@@ -107,15 +106,18 @@ internal sealed record AgentConfigText(ClusterDescription Cluster, string Datace
         }
 
         connect {
-          enabled = true
+          enabled = {{SecuredSettings.Format("connect.enabled")}}
         }
 
         telemetry {
-          prometheus_retention_time = {{Preset.Format("telemetry.prometheus_retention_time")}}
-          disable_hostname          = {{Preset.Format("telemetry.disable_hostname")}}
+          prometheus_retention_time = {{SecuredSettings.Format("telemetry.prometheus_retention_time")}}
+          disable_hostname          = {{SecuredSettings.Format("telemetry.disable_hostname")}}
         }
 
         """;
+
+    private string FormatEscapeHatches() =>
+        Cluster.RestrictsEscapeHatches ? $"\n  restrict_escape_hatches  = {SecuredSettings.Format("acl.restrict_escape_hatches")}" : "";
 
     /// <summary>Formats the end of the <c>acl</c> block's content on a server of a secondary datacenter.</summary>
     private static string FormatReplication(NewHost host) => $$"""
@@ -128,14 +130,14 @@ internal sealed record AgentConfigText(ClusterDescription Cluster, string Datace
     private static string FormatApiVersion() => $"""
 
         # The Consul version to behave as where versions conflict. Programs written for Consul 1.10 may need "{ApiVersion.V110}".
-        api_version = {Preset.Format("api_version")}
+        api_version = {SecuredSettings.Format("api_version")}
 
         """;
 
     private static string FormatStaleDns() => $$"""
 
         # While no server is available, DNS serves its last results up to this age.
-        dns_config { stale_if_error = {{Preset.Format("dns_config.stale_if_error")}} }
+        dns_config { stale_if_error = {{SecuredSettings.Format("dns_config.stale_if_error")}} }
 
         """;
 
@@ -143,12 +145,12 @@ internal sealed record AgentConfigText(ClusterDescription Cluster, string Datace
 
         server = true{{(host.IsVoter ? "" : "\nread_replica = true")}}
         ui_config {
-          enabled = {{Preset.Format("ui_config.enabled")}}
+          enabled = {{SecuredSettings.Format("ui_config.enabled")}}
         }
 
         # Detects a failed leader in about a second. Raise the value if slow hosts cause needless elections.
         performance {
-          raft_multiplier = {{Preset.Format("performance.raft_multiplier")}}
+          raft_multiplier = {{SecuredSettings.Format("performance.raft_multiplier")}}
         }
 
         """ + (host.IsVoter && Cluster.Get(Datacenter).SchedulesSnapshots ? FormatSnapshotSchedule(host) : "");
@@ -158,8 +160,8 @@ internal sealed record AgentConfigText(ClusterDescription Cluster, string Datace
         # Copy these snapshots off the host regularly.
         snapshot_schedule {
           path     = {{GoText.Quote(Preset.GetSnapshotPath(GetDataDirectory(host)))}}
-          interval = {{Preset.Format("snapshot_schedule.interval")}}
-          retain   = {{Preset.Format("snapshot_schedule.retain")}}
+          interval = {{SecuredSettings.Format("snapshot_schedule.interval")}}
+          retain   = {{SecuredSettings.Format("snapshot_schedule.retain")}}
         }
 
         """;

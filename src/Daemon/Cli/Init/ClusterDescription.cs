@@ -19,6 +19,9 @@ internal sealed record ClusterDescription(IReadOnlyList<DatacenterDescription> D
     /// <summary>Whether clients get <c>dns_config.stale_if_error</c>. Those of an earlier version's cluster do not.</summary>
     public bool ServesStaleDns { get; init; } = true;
 
+    /// <summary>Whether the servers of the primary datacenter start from a server token.</summary>
+    public bool HasServerToken { get; init; }
+
     public DatacenterDescription Primary => Datacenters[0];
 
     /// <exception cref="UnexpectedShapeException">The JSON does not describe a cluster.</exception>
@@ -28,6 +31,7 @@ internal sealed record ClusterDescription(IReadOnlyList<DatacenterDescription> D
             RestrictsEscapeHatches = root.Flag("RestrictEscapeHatches"),
             UsesDynamicUpdates = root.Flag("DynamicUpdates"),
             ServesStaleDns = root.Flag("StaleDNS"),
+            HasServerToken = root.Flag("ServerToken"),
         };
 
     /// <param name="name">Empty for the primary datacenter.</param>
@@ -53,6 +57,7 @@ internal sealed record ClusterDescription(IReadOnlyList<DatacenterDescription> D
         writer.WriteBoolean("RestrictEscapeHatches", RestrictsEscapeHatches);
         writer.WriteBoolean("DynamicUpdates", UsesDynamicUpdates);
         writer.WriteBoolean("StaleDNS", ServesStaleDns);
+        writer.WriteBoolean("ServerToken", HasServerToken);
         writer.WriteStartArray("Secondaries");
         foreach (DatacenterDescription secondary in Datacenters.Skip(1))
         {

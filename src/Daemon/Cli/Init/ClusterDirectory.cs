@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Cli.Credentials;
+using Consul.Fast.Daemon.Config.JoinTokens;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.GoCompat;
@@ -12,7 +13,7 @@ namespace Consul.Fast.Daemon.Cli.Init;
 
 /// <summary>
 /// The directory that <c>init</c> writes: <c>admin</c> stays with the operator, <c>hosts/NAME</c> goes to each host of any datacenter, and
-/// <c>removed</c> holds the directories of former hosts.
+/// <c>removed</c> holds the directories of former hosts. A cluster that was created without hosts has two join tokens instead.
 /// </summary>
 internal sealed partial class ClusterDirectory(string root)
 {
@@ -35,12 +36,17 @@ internal sealed partial class ClusterDirectory(string root)
 
     public string EnvironmentFile => Path.Combine(Admin, "env.sh");
 
+    public string ServerTokenFile => Path.Combine(root, "server.token");
+
+    public string ClientTokenFile => Path.Combine(root, "client.token");
+
     private string ClusterFile => Path.Combine(Admin, "cluster.json");
 
     public string GetHostDirectory(string name) => Path.Combine(Hosts, name);
 
-    /// <summary>Returns the settings for requests with the operator's credentials.</summary>
-    public ClientSettings CreateClientSettings(string address)
+    /// <summary>Returns the settings for requests to a server, with the operator's credentials.</summary>
+    /// <remarks>They verify the server's role, because a host with a client token can get a certificate for any unused address.</remarks>
+    public ClientSettings CreateClientSettings(string address, string datacenter)
     {
         string certificate = Path.Combine(Admin, ClusterCa.OperatorCertificateName), key = Path.Combine(Admin, ClusterCa.OperatorKeyName);
         bool hasCertificate = File.Exists(certificate) && File.Exists(key);
@@ -49,6 +55,7 @@ internal sealed partial class ClusterDirectory(string root)
             Address = address,
             Ssl = true,
             CaFile = CaFile,
+            TlsServerName = RoleNames.GetServer(datacenter),
             ClientCert = hasCertificate ? certificate : "",
             ClientKey = hasCertificate ? key : "",
             TokenFile = TokenFile,
@@ -60,7 +67,7 @@ internal sealed partial class ClusterDirectory(string root)
     public void AddAdminFiles(NewFiles files, ClusterDescription cluster, string managementToken)
     {
         files.Add(TokenFile, managementToken + "\n");
-        files.Add(EnvironmentFile, FormatEnvironment(cluster.Primary.Servers));
+        files.Add(EnvironmentFile, FormatEnvironment(cluster.Primary));
         files.Add(ClusterFile, cluster.Format());
     }
 
@@ -133,8 +140,8 @@ internal sealed partial class ClusterDirectory(string root)
         bool hasNewAddress = updated != environment;
         string first = FormatAddressLine(cluster.Primary.Servers[0]);
         // Earlier versions wrote no list.
-        updated = ServersLine().Replace(updated, "")
-            .Replace(first, first + FormatServersLine(cluster.Primary.Servers), StringComparison.Ordinal);
+        updated = ServersLines().Replace(updated, "")
+            .Replace(first, first + FormatServersLines(cluster.Primary), StringComparison.Ordinal);
         // env.sh comes first: after an interruption, its address must still be one that cluster.json lists.
         if (updated != environment) files.Add(EnvironmentFile, updated);
         files.Add(ClusterFile, cluster.Format());
@@ -160,16 +167,9 @@ internal sealed partial class ClusterDirectory(string root)
         }
     }
 
-    private static string FormatAddressLine(string url) => $"export CONSUL_HTTP_ADDR={ShellText.Quote(url)}\n";
-
-    private static string FormatServersLine(IEnumerable<string> urls) =>
-        $"export {ClientFlags.ServersVariable}={ShellText.Quote(string.Join(' ', urls))}\n";
-
-    [GeneratedRegex($@"^export {ClientFlags.ServersVariable}=.*\n", RegexOptions.Multiline)]
-    private static partial Regex ServersLine();
-
     /// <summary>Returns the content of a file; empty if it does not exist.</summary>
-    private static string ReadOptional(string path)
+    /// <inheritdoc cref="ReadToken" path="/exception"/>
+    public static string ReadOptional(string path)
     {
         try
         {
@@ -181,14 +181,23 @@ internal sealed partial class ClusterDirectory(string root)
         }
     }
 
-    private string FormatEnvironment(IReadOnlyList<string> urls) => $$$"""
+    private static string FormatAddressLine(string url) => $"export CONSUL_HTTP_ADDR={ShellText.Quote(url)}\n";
+
+    private static string FormatServersLines(DatacenterDescription primary) =>
+        $"export {ClientFlags.ServersVariable}={ShellText.Quote(string.Join(' ', primary.Servers))}\n"
+        + $"export {ClientFlags.ServersNameVariable}={RoleNames.GetServer(primary.Name)}\n";
+
+    [GeneratedRegex($@"^export ({ClientFlags.ServersVariable}|{ClientFlags.ServersNameVariable})=.*\n", RegexOptions.Multiline)]
+    private static partial Regex ServersLines();
+
+    private string FormatEnvironment(DatacenterDescription primary) => $$$"""
         # Points consul-fast at the cluster, with the management token. Load it into a shell with: . PATH/env.sh
         # Bash and Zsh locate this file wherever it is. Other shells use the path at which it was created.
         consul_admin=${BASH_SOURCE:-${ZSH_VERSION:+$0}}
         [ -n "$consul_admin" ] || consul_admin={{{ShellText.Quote(Path.GetFullPath(EnvironmentFile))}}}
         consul_admin=$(CDPATH='' cd -- "$(dirname -- "$consul_admin")" && pwd)
 
-        {{{FormatAddressLine(urls[0]) + FormatServersLine(urls)}}}export CONSUL_CACERT="$consul_admin/{{{ClusterCa.CaName}}}"
+        {{{FormatAddressLine(primary.Servers[0]) + FormatServersLines(primary)}}}export CONSUL_CACERT="$consul_admin/{{{ClusterCa.CaName}}}"
         export CONSUL_HTTP_TOKEN="$(cat "$consul_admin/{{{TokenName}}}")"
         if [ -f "$consul_admin/{{{ClusterCa.OperatorCertificateName}}}" ] && [ -f "$consul_admin/{{{ClusterCa.OperatorKeyName}}}" ]; then
           export CONSUL_CLIENT_CERT="$consul_admin/{{{ClusterCa.OperatorCertificateName}}}"

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Daemon.Config.Build;
 
 namespace Consul.Fast.Daemon.Cli.Init;
 
@@ -11,7 +12,11 @@ internal sealed record DatacenterDescription(string Name, IReadOnlyList<string> 
 {
     public IEnumerable<IPAddress> Addresses => Servers.Select(FindAddress).OfType<IPAddress>().Distinct();
 
-    public static string FormatUrl(IPAddress address) => $"https://{new IPEndPoint(address, AgentConfigText.HttpsPort)}";
+    /// <summary>The hosts in <see cref="Servers"/> that are not IP addresses.</summary>
+    public IEnumerable<string> DnsNames => Servers.Select(static url => Uri.TryCreate(url, UriKind.Absolute, out Uri? uri) ? uri : null)
+        .Where(static uri => uri?.HostNameType == UriHostNameType.Dns).Select(static uri => uri!.IdnHost).Distinct();
+
+    public static string FormatUrl(IPAddress address) => $"https://{new IPEndPoint(address, SecuredSettings.HttpsPort)}";
 
     /// <exception cref="UnexpectedShapeException">The JSON does not describe a datacenter.</exception>
     public static DatacenterDescription Read(JsonElement item)

@@ -32,11 +32,13 @@ internal sealed class HostDeparture(RunningCluster cluster, string name, HostDir
     private async Task<ClusterMember?> StopAsync(ClusterMember member)
     {
         if (directory is not { RecoveryToken: { Length: > 0 } token })
-            throw new CommandException($"{name} is running, and no directory holds its agent_recovery token. Stop the agent, then retry.");
+            throw new CommandException($"{name} is running, and no directory holds its agent_recovery token. Stop the agent, and retry "
+                + "once \"consul-fast members\" no longer lists it as alive.");
         using var timeout = new CancellationTokenSource(s_timeout);
         string url = DatacenterDescription.FormatUrl(IPAddress.Parse(member.Address));
         // The host's own token suffices, and discloses nothing to it.
-        using ConsulClient agent = RunningCluster.CreateClient(cluster.Settings with { Address = url, TokenFile = "", Token = token });
+        using ConsulClient agent =
+            RunningCluster.CreateClient(cluster.Settings with { Address = url, TlsServerName = "", TokenFile = "", Token = token });
         string? error = "the agent does not respond";
         try
         {

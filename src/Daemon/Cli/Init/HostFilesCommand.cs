@@ -63,9 +63,13 @@ internal abstract class HostFilesCommand : ClusterDirectoryCommand
     protected DatacenterDescription DescribeNewDatacenter(string name, NewHost[] hosts)
     {
         CheckHasVoter(hosts);
-        return NewHost.IsValidName(name) ? new DatacenterDescription(name, [], SchedulesSnapshots: true).WithVoters(hosts)
-            : throw new CommandException($"-datacenter {GoText.Quote(name)}: the name {NewHost.NameRule}.");
+        return DescribeDatacenterAt(name, urls: []).WithVoters(hosts);
     }
+
+    /// <exception cref="CommandException">The name is invalid.</exception>
+    protected static DatacenterDescription DescribeDatacenterAt(string name, string[] urls) =>
+        NewHost.IsValidName(name) ? new DatacenterDescription(name, urls, SchedulesSnapshots: true)
+            : throw new CommandException($"-datacenter {GoText.Quote(name)}: the name {NewHost.NameRule}.");
 
     /// <exception cref="CommandException">No host is a voter.</exception>
     protected void CheckHasVoter(NewHost[] hosts)

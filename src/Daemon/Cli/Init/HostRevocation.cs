@@ -1,7 +1,6 @@
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Cli.Acl;
 using Consul.Fast.Daemon.Cli.Client;
-using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Storage.Records;
 
@@ -94,8 +93,6 @@ internal sealed class HostRevocation(ClientSettings settings, string[] datacente
     private async Task<AclToken[]> ListAsync(string datacenter)
     {
         using ConsulClient client = RunningCluster.CreateClient(settings with { Datacenter = datacenter });
-        return RunningCluster.Read<AclToken[]>(
-            await client.GetAsync("/v1/acl/tokens"),
-            static tokens => [.. tokens.Items().Select(static token => AclText.Read(token, RecordInput.AclToken))], "listing the tokens");
+        return await HostTokenClient.ListAsync(client);
     }
 }

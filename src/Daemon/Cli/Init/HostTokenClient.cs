@@ -16,6 +16,7 @@ namespace Consul.Fast.Daemon.Cli.Init;
 internal sealed class HostTokenClient(ClientSettings settings, string location) : IDisposable
 {
     private const string ReplicationPolicyName = "agent-replication";
+    private const string ReplicationPolicyDescription = "Lets the servers of secondary datacenters replicate ACLs and config entries";
 
     private const string ReplicationPolicyRules = """
         acl      = "write"
@@ -34,7 +35,8 @@ internal sealed class HostTokenClient(ClientSettings settings, string location) 
     /// <param name="datacenter">The host's datacenter.</param>
     public async Task CreateAsync(HostToken token, string datacenter)
     {
-        if (token.Kind == HostTokenKind.Replication) await CreateReplicationPolicyAsync();
+        if (token.Kind == HostTokenKind.Replication)
+            await EnsurePolicyAsync(_client, ReplicationPolicyName, ReplicationPolicyDescription, ReplicationPolicyRules);
         using var body = new StringContent(CliJson.Text(writer => RecordJson.Write(writer, Describe(token, datacenter))));
         Reply reply = await _client.PutAsync("/v1/acl/token", body: body);
         _createdAccessors.Add(RunningCluster.Read(reply, ReadAccessor, $"creating \"{token.Description}\""));
@@ -63,8 +65,27 @@ internal sealed class HostTokenClient(ClientSettings settings, string location) 
     public async Task<string?> FindAsync(HostToken token) =>
         (await FindAsync(_client.Settings, token.Secret, token.Description))?.AccessorId;
 
-    public async Task DeleteAsync(string accessor) =>
-        RunningCluster.Check(await _client.DeleteAsync($"/v1/acl/token/{accessor}", new QueryText()), $"deleting the token {accessor}");
+    public Task DeleteAsync(string accessor) => DeleteAsync(_client, accessor);
+
+    public static async Task DeleteAsync(ConsulClient client, string accessor) =>
+        RunningCluster.Check(await client.DeleteAsync($"/v1/acl/token/{accessor}", new QueryText()), $"deleting the token {accessor}");
+
+    public static async Task<AclToken[]> ListAsync(ConsulClient client) => RunningCluster.Read<AclToken[]>(
+        await client.GetAsync("/v1/acl/tokens"),
+        static tokens => [.. tokens.Items().Select(static token => AclText.Read(token, RecordInput.AclToken))], "listing the tokens");
+
+    public static async Task<bool> HasPolicyAsync(ConsulClient client, string name) => RunningCluster.Read<string[]>(
+        await client.GetAsync("/v1/acl/policies"), static policies => [.. policies.Items().Select(static each => each.Text("Name"))],
+        "listing the policies").Contains(name);
+
+    /// <summary>Creates a policy unless it exists.</summary>
+    public static async Task EnsurePolicyAsync(ConsulClient client, string name, string description, string rules)
+    {
+        if (await HasPolicyAsync(client, name)) return;
+        var policy = new AclPolicy { Name = name, Description = description, Rules = rules };
+        using var body = new StringContent(CliJson.Text(writer => RecordJson.Write(writer, policy)));
+        RunningCluster.Check(await client.PutAsync("/v1/acl/policy", body: body), $"creating the policy {name}");
+    }
 
     public void Dispose() => _client.Dispose();
 
@@ -76,23 +97,5 @@ internal sealed class HostTokenClient(ClientSettings settings, string location) 
             return new(token.Secret, token.Description, [new AclNodeIdentity(token.Host, datacenter)], []);
         string policy = token.Kind == HostTokenKind.Dns ? InitialTokenRules.DnsPolicyName : ReplicationPolicyName;
         return new(token.Secret, token.Description, [], [new AclLink(Id: "", policy)]);
-    }
-
-    /// <summary>Creates the policy unless it exists.</summary>
-    private async Task CreateReplicationPolicyAsync()
-    {
-        string[] names = RunningCluster.Read<string[]>(
-            await _client.GetAsync("/v1/acl/policies"), static policies => [.. policies.Items().Select(static each => each.Text("Name"))],
-            "listing the policies");
-        if (names.Contains(ReplicationPolicyName)) return;
-        using var body = new StringContent(CliJson.Text(static writer =>
-        {
-            writer.WriteStartObject();
-            writer.WriteString("Name", ReplicationPolicyName);
-            writer.WriteString("Description", "Lets the servers of secondary datacenters replicate ACLs and config entries");
-            writer.WriteString("Rules", ReplicationPolicyRules);
-            writer.WriteEndObject();
-        }));
-        RunningCluster.Check(await _client.PutAsync("/v1/acl/policy", body: body), $"creating the policy {ReplicationPolicyName}");
     }
 }

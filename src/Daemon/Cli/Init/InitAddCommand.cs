@@ -1,4 +1,5 @@
 using System.Net;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Cli.Credentials;
 using Consul.Fast.Daemon.Config.Flags;
@@ -46,6 +47,7 @@ internal sealed class InitAddCommand : HostFilesCommand
         using RunningCluster cluster = await ConnectAsync(directory, datacenter, _address);
         cluster.CheckClock();
         foreach (NewHost host in hosts) CheckAgainstMembers(host, cluster.Members);
+        await CheckAgainstJoinedHostsAsync(cluster, description.Primary.Name, hosts);
         HostDirectory[] existing = HostDirectory.ReadAll(directory.Hosts, context.Error);
         datacenter = datacenter.WithMembers(cluster.Members, existing).WithVoters(hosts);
         var config = new AgentConfigText(description.With(datacenter), datacenter.Name, await cluster.ReadGossipKeyAsync(), DataDirectory)
@@ -88,6 +90,17 @@ internal sealed class InitAddCommand : HostFilesCommand
         IEnumerable<IPAddress> failed = members.Where(static member => member is { IsServer: true, Status: "failed" })
             .Select(static member => IPAddress.Parse(member.Address)).Except(hosts.Select(static host => host.Address));
         return datacenter.Addresses.Except(failed).Count();
+    }
+
+    /// <summary>A joined host would keep its permissions on the new host's node.</summary>
+    private static async Task CheckAgainstJoinedHostsAsync(RunningCluster cluster, string primary, NewHost[] hosts)
+    {
+        // A datacenter that is still forming cannot list its tokens, which matters only if join tokens are in use.
+        using ConsulClient client = RunningCluster.CreateClient(cluster.Settings with { Datacenter = primary });
+        if (!await cluster.HasLeaderAsync() && !await HostTokenClient.HasPolicyAsync(client, JoinTokenRules.PolicyName)) return;
+        string[] joined = await cluster.ListJoinedHostsAsync();
+        if (Array.Find(joined, name => hosts.Any(host => host.Name.Equals(name, StringComparison.OrdinalIgnoreCase))) is { } taken)
+            throw new CommandException($"{taken} has joined with a join token. Choose another name, or use \"consul-fast init remove\".");
     }
 
     /// <summary>A member that has failed or left may be replaced by a host with its name or address.</summary>

@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Net.GoCompat;
@@ -35,6 +36,7 @@ internal sealed class InitRemoveCommand : ClusterDirectoryCommand
           takes the host out of Raft and gossip, deletes its tokens, lowers autopilot's
           min_quorum, and moves its directory to DIR/removed. It never removes a server
           that the quorum depends on. It names the credentials that it cannot revoke.
+          A host with a join token must be stopped first.
 
               $ consul-fast init remove s3
               $ consul-fast init remove -datacenter=dc2 -all
@@ -44,8 +46,8 @@ internal sealed class InitRemoveCommand : ClusterDirectoryCommand
     {
         if (_all.Value ? arguments.Length > 0 || !_datacenter.IsSet : arguments.Length != 1)
             throw new CommandException("Name one host to remove, or pass -datacenter=NAME -all.");
-        if (arguments is [string invalid] && !NewHost.IsValidName(invalid))
-            throw new CommandException($"{GoText.Quote(invalid)}: the name {NewHost.NameRule}.");
+        if (arguments is [string invalid] && JoinTokenRules.CheckNodeName(invalid) is not null)
+            throw new CommandException($"{GoText.Quote(invalid)}: the name must be a valid host name.");
         ClusterDescription description = directory.ReadCluster();
         HostDirectory[] hosts = HostDirectory.ReadAll(directory.Hosts, context.Error);
         await (_all.Value
@@ -65,7 +67,8 @@ internal sealed class InitRemoveCommand : ClusterDirectoryCommand
         using RunningCluster cluster = await ConnectAsync(directory, others.Servers.Count > 0 ? others : datacenter, _address);
         ClusterMember? member = cluster.Members.FirstOrDefault(each => each.Name == name);
         string location = host?.Location ?? directory.GetHostDirectory(name);
-        if (member is null && !Directory.Exists(location))
+        bool hasJoined = host is null && (await cluster.ListJoinedHostsAsync()).Contains(name);
+        if (member is null && !hasJoined && !Directory.Exists(location))
             throw new CommandException($"{name} is not a member of datacenter {datacenter.Name}, and {location} does not exist.");
         await new HostDeparture(cluster, name, host, context).RunAsync(_force.Value);
 
@@ -74,13 +77,15 @@ internal sealed class InitRemoveCommand : ClusterDirectoryCommand
         bool wasVoter = host?.Role == HostRole.Voter || member is { IsServer: true, IsReadReplica: false };
         if (wasVoter) await cluster.UpdateMinQuorumAsync(current => Math.Min(current, datacenter.Addresses.Count()), context.Out);
         var revocation = new HostRevocation(cluster.Settings, [.. new[] { description.Primary.Name, datacenter.Name }.Distinct()]);
-        context.Out.WriteLine($"Deleted {await revocation.DeleteTokensAsync(name, datacenter.Name, host)} tokens of {name}.");
+        int deleted = await revocation.DeleteTokensAsync(name, datacenter.Name, host);
+        context.Out.WriteLine($"Deleted {deleted} {(deleted == 1 ? "token" : "tokens")} of {name}.");
         await revocation.NameSharedTokensAsync(name, datacenter.Name, context.Out);
         var update = new DirectoryUpdate(directory, context);
         update.Save(description.With(datacenter), remaining, gossipKey: null);
         if (wasVoter) update.DeleteBootstrapSettings(remaining, datacenter.Name);
         if (Directory.Exists(location)) context.Out.WriteLine($"Moved its directory to {directory.Retire(location)}.");
         context.Out.WriteLine($"Removed {name}. On that host, disable the service, and delete its configuration and data.");
+        if (hasJoined) context.Out.WriteLine("It can join again while its join token is valid.");
         HostRevocation.PrintAdvice(wasServer: host is { Role: not HostRole.Client } || member is { IsServer: true }, context.Out);
     }
 

@@ -32,6 +32,7 @@ internal sealed class InitRotateTokenCommand : ClusterDirectoryCommand
         context.Out.WriteLine($"Replaced {directory.TokenFile}. The old token has no permissions any more.");
         HostDirectory[] hosts = HostDirectory.ReadAll(directory.Hosts, context.Error);
         new DirectoryUpdate(directory, context).DeleteBootstrapSettings(hosts, primary.Name);
+        new ServerTokenFile(directory, context.Out).RemoveSecrets();
         context.Out.WriteLine($"Load {directory.EnvironmentFile} again, and back up {directory.Admin}.");
     }
 }

@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
 
 namespace Consul.Fast.Daemon.Cli.Init;
@@ -26,9 +27,9 @@ internal sealed class InitSyncCommand : ClusterDirectoryCommand
         Usage: consul-fast init sync [options]
 
           Writes a datacenter's current servers and the current gossip key into
-          DIR/admin and DIR/hosts, and deletes the settings that let its servers form a
-          new cluster. The datacenter must have a leader. The command lists the files
-          that have changed; it copies nothing to the hosts.
+          DIR/admin, DIR/hosts and DIR/server.token, and deletes the settings and secrets
+          that let its servers form a new cluster. The datacenter must have a leader. The
+          command lists the files that have changed; it copies nothing to the hosts.
 
               $ consul-fast init sync
               $ consul-fast init sync -restored
@@ -54,7 +55,10 @@ internal sealed class InitSyncCommand : ClusterDirectoryCommand
         }
 
         var update = new DirectoryUpdate(directory, context);
-        update.Save(description, hosts, await cluster.ReadGossipKeyAsync());
+        string gossipKey = await cluster.ReadGossipKeyAsync();
+        update.Save(description, hosts, gossipKey);
+        if (description.HasServerToken && datacenter.Name == description.Primary.Name)
+            new ServerTokenFile(directory, context.Out).Sync(datacenter, gossipKey);
         update.DeleteBootstrapSettings(hosts, datacenter.Name);
         if (_audit.IsSet) update.SetAudit(hosts, _audit.Value);
         foreach (HostDirectory host in hosts.Where(host => host.Datacenter == datacenter.Name && host.Role != HostRole.Client))
@@ -72,7 +76,8 @@ internal sealed class InitSyncCommand : ClusterDirectoryCommand
         if (!File.Exists(directory.RetiredTokensFile)) return;
         // If no server responds, the connection that follows reports why.
         if (await RunningCluster.FindRespondingAsync(directory, GetAddresses(datacenter, _address)) is not [string address, ..]) return;
-        if (await new ManagementToken(directory, directory.CreateClientSettings(address) with { Datacenter = primary }).RestoreAsync())
+        ClientSettings settings = directory.CreateClientSettings(address, datacenter.Name) with { Datacenter = primary };
+        if (await new ManagementToken(directory, settings).RestoreAsync())
         {
             output.WriteLine("Created the current management token, and revoked the one in the snapshot.");
             output.WriteLine("If you have also replaced other tokens or run \"consul-fast connect ca rotate\" since, repeat that.");

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Cli.Credentials;
 using Consul.Fast.Daemon.Pki.Agents;
@@ -31,7 +32,7 @@ internal sealed class RunningCluster(ConsulClient client, string datacenter, Clu
         List<string> errors = [];
         foreach (string address in addresses)
         {
-            ConsulClient client = CreateClient(directory.CreateClientSettings(address));
+            ConsulClient client = CreateClient(directory.CreateClientSettings(address, datacenter));
             Reply reply = await client.GetAsync(MembersPath);
             if (reply.TryRead(ClusterMember.ReadAll, out ClusterMember[]? members, out string error) && members.Length > 0)
             {
@@ -67,7 +68,8 @@ internal sealed class RunningCluster(ConsulClient client, string datacenter, Clu
     {
         string?[] responding = await Task.WhenAll(addresses.Distinct().Select(async address =>
         {
-            using ConsulClient client = CreateClient(directory.CreateClientSettings(address) with { TokenFile = "" });
+            using ConsulClient client =
+                CreateClient(directory.CreateClientSettings(address, datacenter: "") with { TlsServerName = "", TokenFile = "" });
             return (await client.GetAsync("/v1/status/leader", new QueryText().Add("stale"))).Status == 0 ? null : address;
         }));
         return [.. responding.OfType<string>()];
@@ -111,6 +113,13 @@ internal sealed class RunningCluster(ConsulClient client, string datacenter, Clu
             .SelectMany(static pool => pool.Members("PrimaryKeys"))
             .OrderByDescending(static entry => entry.Value.Number()).Select(static entry => entry.Name).FirstOrDefault("");
     }
+
+    /// <summary>Returns the names of the nodes that have a host token.</summary>
+    public async Task<string[]> ListJoinedHostsAsync() =>
+        [.. (await HostTokenClient.ListAsync(client)).Select(static token => JoinTokenRules.ReadHostToken(token)?.Node).OfType<string>()];
+
+    public async Task<bool> HasLeaderAsync() =>
+        (await client.GetAsync("/v1/status/leader")).TryRead(static root => root.Text(), out string? leader, out _) && leader.Length > 0;
 
     /// <summary>Returns the Raft configuration with each server's health. Fails unless the datacenter has a leader.</summary>
     public async Task<RaftPeer[]> ReadPeersAsync()

@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Config.JoinTokens;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Config.Sources;
 
@@ -28,6 +29,7 @@ internal sealed class AclBuilder(ConfigReader reader)
         EnableTokenPersistence = reader.Flag("acl.enable_token_persistence"),
         EnableTokenReplication = reader.Flag(reader.Choose("acl.enable_token_replication", "enable_acl_replication")),
         RestrictEscapeHatches = reader.Has("acl.restrict_escape_hatches") ? reader.Flag("acl.restrict_escape_hatches") : null,
+        JoinToken = JoinTokenSettings.Read(reader),
         InitialAgentTokens = reader.StringMap("acl.initial_tokens.agent"),
         InitialDnsTokens = reader.StringMap("acl.initial_tokens.dns"),
         Tokens = new AclTokens

@@ -21,7 +21,7 @@ internal static class AutoRenewSection
             { Node.DevMode: true } => "auto_renew cannot be used in dev mode, which has no data directory",
             { GetsCertificateFromServers: true } => "auto_renew cannot be combined with auto_encrypt.tls or auto_config.enabled",
             { Tls: { CaFile: "" } or { CertFile: "" } or { KeyFile: "" } } => "auto_renew requires ca_file, cert_file and key_file",
-            { Server.Enabled: true } when renewal.IssuerFile.Length == 0 =>
+            { Server.Enabled: true, Acl.JoinToken: null } when renewal.IssuerFile.Length == 0 =>
                 "auto_renew.issuer_file is required on a server; \"consul-fast init renew\" creates it",
             { Server.Enabled: false } when renewal.IssuerFile.Length > 0 =>
                 "auto_renew.issuer_file can only be used on a server, because its key can issue server certificates",

@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Config.Definitions;
+using Consul.Fast.Daemon.Config.JoinTokens;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Config.Sources;
 using Consul.Fast.Daemon.Text;
@@ -86,6 +87,7 @@ internal sealed class ConfigBuilder
         if (!definitionsOnly) AutoConfigSection.Check(config, _reader.Warnings);
         if (!definitionsOnly) AutoRenewSection.Check(config);
         if (!definitionsOnly) UnimplementedSecuritySettings.Check(_reader);
+        config = JoinTokenSettings.LimitBootstrap(config);
         ConfigWarnings.Add(config, _reader.Explicit);
         return WithBootstrap(config) with { StartError = imported is null ? Preset.FindLostTls(config, _reader) : null };
     }

@@ -59,14 +59,10 @@ internal static class Preset
                 + "ports.grpc_tls. To serve plaintext on that port, set api_version = \"1.21\""
             : null;
 
-    /// <summary>Returns a key's value in HCL.</summary>
-    public static string Format(string path)
-    {
-        object value = FindSetting(path)!.Value;
-        return value is string text ? GoText.Quote(text) : GoValueText.Format(value);
-    }
+    /// <summary>Returns a key's value, whichever agents it applies to.</summary>
+    public static object GetValue(string path) => FindSetting(path)!.Value;
 
-    public static string GetSnapshotPath(string dataDirectory) => $"{dataDirectory}/{FindSetting(SnapshotPath)!.Value}";
+    public static string GetSnapshotPath(string dataDirectory) => $"{dataDirectory}/{GetValue(SnapshotPath)}";
 
     private static Setting? FindSetting(string path) => Array.Find(s_settings, setting => setting.Path == path);
 

@@ -78,6 +78,7 @@ internal sealed partial class MissingProtections(ConfigObject merged, List<Confi
     /// <summary>Returns the name of the security setting that a misspelled name is close to, or null.</summary>
     private static string? FindIntendedName(string name)
     {
+        if (name is "JOIN_TOKEN" or "JOIN_TOKEN_FILE") return $"ACL_{name}";
         string? near = EnvironmentSource.SuggestWithSuffix(name);
         return near is not null && Area().IsMatch(near) && (near.Length > ShortNameLength || near[..2] == name[..2]) ? near : null;
     }

@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Config.JoinTokens;
 using Consul.Fast.Daemon.Config.Schema;
 using Consul.Fast.Storage.Records;
 
@@ -34,6 +35,9 @@ internal sealed record AclConfig
     public bool? RestrictEscapeHatches { get; init; }
 
     public AclTokens Tokens { get; init; } = new();
+
+    /// <summary>Null if the agent has none.</summary>
+    public JoinToken? JoinToken { get; init; }
 
     /// <summary>The secrets of the agent tokens that a new cluster starts with, by node name.</summary>
     public SortedMap<string> InitialAgentTokens { get; init; } = SortedMap<string>.Empty;

@@ -13,6 +13,9 @@ internal static partial class KeyTable
             Description: "Maps node names to secret IDs. Each token gets the node identity of its node."),
         new("acl.initial_tokens.dns", KeyType.StringMap,
             Description: "Maps node names to secret IDs. Each token gets the policy `agent-dns`, which reads all nodes and services."),
+        new("acl.join_token", KeyType.String, Reloadable: true, IsSecret: true,
+            Description: "A [join token](../operate/variables.md), which supplies the agent's certificate, gossip key and tokens, and "
+                + "implies the settings that `init` writes."),
         new("acl.restrict_escape_hatches", KeyType.Bool, ComputedDefault: "only new or changed ones in the HTTP API",
             Description: "Requires `mesh:write` for [Envoy escape hatches](mesh.md#escape-hatches). Set it on all agents. "
                 + "Written by `init`."),
@@ -22,7 +25,8 @@ internal static partial class KeyTable
         new("auto_renew", KeyType.Block, Description: "[Renews the agent's certificate](../operate/certificates.md). Written by `init`."),
         new("auto_renew.enabled", KeyType.Bool, Default: false,
             Description: "Replaces `cert_file` before it expires, and follows CA rotations. The current files are in `DATA_DIR/tls`."),
-        new("auto_renew.issuer_file", KeyType.String, Description: "A server's intermediate CA and its key. Required on servers."),
+        new("auto_renew.issuer_file", KeyType.String,
+            Description: "A server's intermediate CA and its key. Required on servers without a join token."),
         new("auto_renew.lifetime", KeyType.Duration, Reloadable: true, Default: "2160h",
             Description: "The lifetime of the certificates that a server issues. Must be between `10s` and `87600h`."),
         new("datacenter_groups", KeyType.StringListMap, Reloadable: true,

@@ -5,7 +5,7 @@ internal enum ConfigLayerKind
     /// <summary>The defaults of a preset. They are reported like a source, but not merged.</summary>
     Preset,
 
-    /// <summary>The settings from <c>auto_config</c>.</summary>
+    /// <summary>The settings from the servers, and those that a join token implies.</summary>
     Servers,
     File,
     Variables,

@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Config.JoinTokens;
 using Consul.Fast.Daemon.Config.Schema;
 
 namespace Consul.Fast.Daemon.Config.Sources;
@@ -45,7 +46,8 @@ internal sealed record SettingAssignment(string Origin, SettingPath Path, Config
         try
         {
             var path = SettingPath.Parse(key);
-            if (SettingText.Unwrap(text) is not { Length: > 0 } value) return null;
+            if (SettingText.Unwrap(text) is not { Length: > 0 } value)
+                return key == JoinTokenSettings.Key ? throw new ConfigException(JoinTokenSettings.EmptyError) : null;
             bool isQuoted = value[0] != text[0];
             NearMiss? further = isQuoted ? null : JoinedSettings.Check(origin, path, value);
             SettingAssignment assignment = Parse(origin, path, value);

@@ -29,6 +29,14 @@ internal sealed class CatalogReader(RpcServices services, AgentCache? cache, Fun
     /// <summary>Null if no name means a datacenter group.</summary>
     public GroupReader? GroupReader { get; init; }
 
+    /// <summary>Called when the servers do not find the agent's token for lookups. Must not block.</summary>
+    public Action? TokenNotFound { private get; init; }
+
+    public void ReportFailure(string error, DnsLookup lookup)
+    {
+        if (TokenNotFound is not null && lookup.Token.Length == 0 && RpcErrors.IsTokenNotFound(error)) TokenNotFound();
+    }
+
     /// <inheritdoc cref="DatacenterGroups.ResolveAsync"/>
     public ValueTask<RpcResult<ResolvedGroup?>> ResolveGroupAsync(string name) => GroupReader?.Groups.ResolveAsync(name) ?? default;
 

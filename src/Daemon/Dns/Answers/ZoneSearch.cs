@@ -341,6 +341,7 @@ internal sealed class ZoneSearch : IAliases
     private ZoneResult Fail(ZoneResult finding, string error, DnsLookup lookup)
     {
         lookup.IsStorable = false;
+        _catalog.ReportFailure(error, lookup);
         if (finding.Kind == ZoneResultKind.Failed && DnsLog.ShouldLog(_logger, LogLevel.Warning))
             DnsLog.ReadFailed(_logger, DnsName.Format(lookup.Name), error);
         return finding;

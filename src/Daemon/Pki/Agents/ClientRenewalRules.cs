@@ -14,10 +14,27 @@ namespace Consul.Fast.Daemon.Pki.Agents;
 internal sealed record ClientRenewalRules(
     CaHistory History, string Datacenter, string Domain, IReadOnlyList<(string Name, IPAddress Address)> Servers)
 {
+    /// <summary>The longest PEM text of a certificate and its intermediates that a request may have.</summary>
+    public const int MaxChainLength = 32 * 1024;
+
     private const string Purpose = "certificate renewal";
 
     /// <summary>Proves that the holder of a certificate's key requests a certificate for the new key.</summary>
     public static byte[] CreateProof(SigningKey current, byte[] newKey) => Signatures.Sign(current, Purpose, newKey);
+
+    /// <param name="encoded">A DER-encoded SubjectPublicKeyInfo.</param>
+    /// <exception cref="CertificateException">The key is malformed.</exception>
+    public static PublicKey ReadKey(ReadOnlySpan<byte> encoded)
+    {
+        try
+        {
+            return PublicKey.CreateFromSubjectPublicKeyInfo(encoded, out _);
+        }
+        catch (CryptographicException ex)
+        {
+            throw new CertificateException($"the new key is malformed: {ex.Message}");
+        }
+    }
 
     /// <summary>Returns the names and the key of the new certificate.</summary>
     /// <param name="chain">The client's current certificate and its intermediates.</param>
@@ -36,12 +53,14 @@ internal sealed record ClientRenewalRules(
         {
             (string[] names, IPAddress[] addresses) = CertificateNaming.ReadNames(current);
             string role = $"client.{Datacenter}.{Domain}";
-            CheckNames(names, addresses, [role, node]);
-            return (CertificateNaming.CreateAgent(role, names, addresses), PublicKey.CreateFromSubjectPublicKeyInfo(newKey, out _));
+
+            // A host with a join token has its name only below the role's name.
+            CheckNames(names, addresses, [role, names.Contains($"{node}.{role}", StringComparer.OrdinalIgnoreCase) ? role : node]);
+            return (CertificateNaming.CreateAgent(role, names, addresses), ReadKey(newKey));
         }
         catch (CryptographicException ex)
         {
-            throw new CertificateException($"the current certificate or the new key is malformed: {ex.Message}");
+            throw new CertificateException($"the current certificate is malformed: {ex.Message}");
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Net;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Config.Schema;
@@ -55,7 +56,7 @@ internal sealed class AutoConfigService(
         if (!config.Acl.Enabled) return response.Value with { Config = GetSettings(request.Node, tokens: null) };
         // Create the token last: a rejected client retries, and each attempt would leak a token.
         RpcResult<AclToken> token = await new TokenWriter(acl).WriteForNodeAsync(
-            request.Node, $"Auto Config Token for Node {GoText.Quote(request.Node)}");
+            request.Node, InitialTokenRules.DescribeAutoConfigToken(request.Node));
         return token.Error is { } unwritten
             ? Fail($"Failed to generate an ACL token for node {GoText.Quote(request.Node)} - {unwritten}")
             : response.Value with { Config = GetSettings(request.Node, new AutoConfigTokens { Agent = token.Value.SecretId }) };

@@ -72,6 +72,9 @@ public sealed class Keyring
         return KeyringResult.Done;
     }
 
+    /// <summary>Replaces all keys with those of another keyring.</summary>
+    internal void Replace(Keyring other) => _keys = other._keys;
+
     /// <summary>Removes a key. Does nothing if the key is not installed.</summary>
     public KeyringResult Remove(ReadOnlySpan<byte> key)
     {

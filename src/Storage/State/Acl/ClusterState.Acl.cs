@@ -48,6 +48,19 @@ public sealed partial class ClusterState
     public QueryResult<IReadOnlyList<AclToken>> AclTokens(WatchSet? watches) =>
         LinkAll(Rows(AclTables.Tokens, [], watches), AclTokenIndex, token => Link(token, watches: null), watches);
 
+    /// <summary>Scans all tokens without copying them. Their links are as stored, so names may be missing or outdated.</summary>
+    public List<AclToken> FindAclTokens(Func<AclToken, bool> matches)
+    {
+        ArgumentNullException.ThrowIfNull(matches);
+        List<AclToken> found = [];
+        foreach (ByteMapEntry<AclToken> entry in Tables.Generic.Get(AclTables.Tokens).WithPrefix([]))
+        {
+            if (matches(entry.Value)) found.Add(entry.Value);
+        }
+
+        return found;
+    }
+
     /// <summary>Returns expired tokens, oldest first.</summary>
     /// <param name="local">True for local tokens, false for global tokens.</param>
     public IReadOnlyList<AclToken> ExpiredAclTokens(bool local, GoTime now, int most)

@@ -49,7 +49,7 @@ public sealed class CredentialStoreTests : IDisposable
         Assert.True(Validity.GetStart(await RenewIfDueAsync(store)) > now);
         Assert.Contains(_log.Lines, static line => line.Contains("the issuer is not valid before", StringComparison.Ordinal));
 
-        Assert.Null(store.SaveIssuer(_cluster.Ca.CreateIssuer(s_server)));
+        Assert.Null(store.SaveIssuer(_cluster.Ca.CreateIssuer(s_server.Name)));
         Assert.True(Validity.GetStart(await RenewIfDueAsync(Open(s_server))) < now);
     }
 
@@ -79,12 +79,12 @@ public sealed class CredentialStoreTests : IDisposable
     {
         CredentialStore store = Open(s_server);
         _cluster.Ca.StartRotation(_cluster.Admin, days: 1);
-        Issuer rotating = _cluster.Ca.CreateIssuer(s_server);
+        Issuer rotating = _cluster.Ca.CreateIssuer(s_server.Name);
         _cluster.Ca.FinishRotation(_cluster.Admin);
-        Assert.Null(store.SaveIssuer(_cluster.Ca.CreateIssuer(s_server)));
+        Assert.Null(store.SaveIssuer(_cluster.Ca.CreateIssuer(s_server.Name)));
         Assert.Contains("has version 2", store.SaveIssuer(rotating));
         using var other = ClusterCa.Create(days: 1);
-        Assert.Contains("lacks this agent's CA", store.SaveIssuer(other.CreateIssuer(s_server)));
+        Assert.Contains("lacks this agent's CA", store.SaveIssuer(other.CreateIssuer(s_server.Name)));
 
         store = Open(s_server);
         Assert.Equal([_cluster.Ca.History!.Newest], store.Current.Trusted);
@@ -120,7 +120,7 @@ public sealed class CredentialStoreTests : IDisposable
     public void Issuer_of_another_cluster_stops_the_start()
     {
         using var other = ClusterCa.Create(days: 1);
-        File.WriteAllText(_cluster.GetPath(s_server, "tls/issuer.pem"), other.CreateIssuer(s_server).ToPem());
+        File.WriteAllText(_cluster.GetPath(s_server, "tls/issuer.pem"), other.CreateIssuer(s_server.Name).ToPem());
         Assert.Contains("are not from the same CA", Assert.Throws<ConfigException>(() => Open(s_server)).Message);
         Assert.Contains("are not from the same CA", CredentialStore.Check(_cluster.CreateConfig(s_server)));
     }

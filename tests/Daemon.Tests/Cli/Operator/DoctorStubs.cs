@@ -28,6 +28,7 @@ internal static class DoctorStubs
         .Respond("GET /v1/agent/members", """[{"Name":"s1","Status":1,"Tags":{"role":"node"}}]""")
         .Respond("GET /v1/catalog/datacenters", """["dc1"]""")
         .Respond("GET /v1/operator/keyring", "[]")
+        .Respond("GET /v1/acl/tokens", "[]")
         .Respond("GET /v1/agent/self", Self())
         .Respond("GET /v1/agent/metrics", """{"Gauges":[]}""")
         .Respond("GET /v1/internal/dns/access", """{"Token":"dns","IsValid":true,"Nodes":"all","Services":"all"}""")

@@ -205,7 +205,7 @@ public sealed class InitCommandTests : IDisposable
     [InlineData("init federate", "-datacenter=dc2 -client w=10.1.0.1", "at least one -server")]
     [InlineData("init federate", "-datacenter=dc2 -server s1=10.1.0.1", "s1 already exists")]
     [InlineData("init remove", "s1", "The cluster must be running")]
-    [InlineData("init remove", "../admin", "lowercase letters, digits and dashes")]
+    [InlineData("init remove", "../admin", "must be a valid host name")]
     [InlineData("init remove", "s1 s2", "Name one host")]
     [InlineData("init remove", "-datacenter=dc1 -all", "is the primary datacenter")]
     [InlineData("init sync", "-audit", "The cluster must be running")]

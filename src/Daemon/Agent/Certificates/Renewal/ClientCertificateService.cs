@@ -1,4 +1,3 @@
-using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Config;
@@ -19,8 +18,6 @@ namespace Consul.Fast.Daemon.Agent.Certificates.Renewal;
 /// </summary>
 internal sealed class ClientCertificateService(CredentialStore store, IMembership lan, TimeProvider time, ILogger logger)
 {
-    private const int MaxChainLength = 32 * 1024;
-
     public void AddTo(MethodTable methods) => methods
         .Serve(RenewalMethods.History, _ => new(RpcResult<string>.Ok(store.Current.History!.ToPem())))
         .Serve(RenewalMethods.Renew, (request, caller) => new(Renew(request, caller)));
@@ -29,7 +26,8 @@ internal sealed class ClientCertificateService(CredentialStore store, IMembershi
     {
         // With down_policy = "allow", a deleted token would pass while the primary datacenter is unreachable.
         if (caller.IsFromDownPolicy) return RpcResult<string>.Fail(RenewalMethods.Denied);
-        if (request.Certificate.Length > MaxChainLength) return RpcResult<string>.Fail("the current certificate is too large");
+        if (request.Certificate.Length > ClientRenewalRules.MaxChainLength)
+            return RpcResult<string>.Fail("the current certificate is too large");
         try
         {
             string chain = Certify(request);
@@ -45,12 +43,8 @@ internal sealed class ClientCertificateService(CredentialStore store, IMembershi
     private string Certify(RenewalRequest request)
     {
         (AgentConfig config, Issuer issuer) = (store.Config, store.Current.Issuer!);
-        (string, IPAddress)[] servers =
-        [
-            .. lan.Members.Servers.Where(static member => member.Status != MemberStatus.Left && ServerTags.TryRead(member, out _))
-                .Select(static member => (member.Name, member.Address)),
-        ];
-        var rules = new ClientRenewalRules(issuer.History, config.Node.Datacenter, config.Dns.Domain.TrimEnd('.'), servers);
+        var rules = new ClientRenewalRules(
+            issuer.History, config.Node.Datacenter, config.Dns.Domain.TrimEnd('.'), ServerTags.ListAddresses(lan.Members));
         (CertificateNaming naming, PublicKey key) =
             rules.Approve(request.Node, CertificateChains.Parse(request.Certificate, "the request"), request.NewKey, request.Proof);
         return issuer.Certify(naming, key, time.GetUtcNow(), config.AutoRenew!.Lifetime);

@@ -18,27 +18,28 @@ namespace Consul.Fast.Daemon.Agent.Certificates.Renewal;
 /// </summary>
 internal sealed class CredentialStore
 {
-    private const string CaName = "ca.pem";
-
-    /// <summary>Has the key too, so that the pair is replaced atomically.</summary>
-    private const string CertificateName = "agent.pem";
+    private const string CaName = CredentialPaths.CaName;
+    private const string CertificateName = CredentialPaths.CertificateName;
     private const string IssuerName = "issuer.pem";
     private const string HistoryName = "ca-history.pem";
 
     private readonly string _directory;
     private readonly ILogger _logger;
+    private readonly Func<AgentConfig, ConfiguredTexts> _readConfigured;
     private volatile AgentConfig _config;
     private volatile ActiveCredentials _current;
     private ConfiguredTexts _configured;
     private ConfiguredTexts? _polled;
 
+    /// <param name="readConfigured">Replaces the configured files, which an agent with a join token lacks.</param>
     /// <exception cref="ConfigException">The configured files are unusable, or the directory cannot be written.</exception>
-    public CredentialStore(AgentConfig config, ILogger logger)
+    public CredentialStore(AgentConfig config, ILogger logger, Func<AgentConfig, ConfiguredTexts>? readConfigured = null)
     {
-        (_config, _logger, _directory) = (config, logger, Path.Combine(config.Node.DataDir, "tls"));
+        (_config, _logger, _directory) = (config, logger, CredentialPaths.GetDirectory(config.Node.DataDir));
+        _readConfigured = readConfigured ?? ReadConfigured;
         try
         {
-            _configured = ReadConfigured(config);
+            _configured = _readConfigured(config);
             _current = Activate(_configured);
         }
         catch (CertificateException ex)
@@ -87,7 +88,7 @@ internal sealed class CredentialStore
     /// <summary>Reads the files of a reloaded configuration.</summary>
     public void Reload(AgentConfig config)
     {
-        ConfiguredTexts configured = ReadConfigured(config);
+        ConfiguredTexts configured = _readConfigured(config);
         (_current, _configured, _config) = (Activate(configured), configured, config);
         Changed?.Invoke();
     }
@@ -97,7 +98,7 @@ internal sealed class CredentialStore
     {
         ConfiguredTexts? previous = _polled;
         _polled = null;
-        _polled = ReadConfigured(_config);
+        _polled = _readConfigured(_config);
         if (_polled == previous && _polled != _configured) Reload(_config);
     }
 

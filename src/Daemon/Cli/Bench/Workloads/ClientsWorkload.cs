@@ -1,7 +1,14 @@
 using System.Diagnostics;
 using System.Net;
+using System.Text;
+using Consul.Fast.Daemon.Agent.Certificates.Joining;
 using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Config.JoinTokens;
+using Consul.Fast.Daemon.Pki;
+using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Net.Tls;
+using Consul.Fast.Net.Transport;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cli.Bench;
@@ -66,7 +73,6 @@ internal sealed class ClientsWorkload(BenchTarget target, BenchData data) : FanO
             Datacenter = GetDatacenter(agent),
             Servers = BenchTarget.Parse(await Target.GetAsync("/v1/status/peers"), "list the servers", static root => root.Items()
                 .Select(static peer => IPEndPoint.TryParse(peer.Text(), out IPEndPoint? at) ? at : null).OfType<IPEndPoint>().ToArray()),
-            Tls = agent.UsesRpcTls ? CreateTlsSettings(agent) : null,
             Sources = Flags.Sources,
             GetToken = _ => Target.Client.Token,
             NamePrefix = Data.Name + "-",
@@ -74,6 +80,10 @@ internal sealed class ClientsWorkload(BenchTarget target, BenchData data) : FanO
             NodeMeta = SortedMap<string>.Create([new(BenchData.OwnerMetaKey, Data.Name)]),
             AllowStale = Target.IsStale,
             Failed = CountFailure,
+        };
+        _settings = _settings with
+        {
+            Tls = Flags.JoinTokenFile.Length > 0 ? await FetchCertificateAsync() : agent.UsesRpcTls ? CreateTlsSettings(agent) : null,
         };
         _settings = _settings with { Servers = await FindReachableAsync() };
         int servers = _settings.Servers.Count;
@@ -100,7 +110,7 @@ internal sealed class ClientsWorkload(BenchTarget target, BenchData data) : FanO
     {
         ClientSettings own = Target.Client.Settings;
         if (own.CaFile.Length + own.CaPath.Length == 0)
-            throw new CallFailedException("the servers' RPC ports use TLS; pass -ca-file, -client-cert and -client-key");
+            throw new CallFailedException("RPCs need TLS; pass -join-token-file, or -ca-file, -client-cert and -client-key");
         return new TlsSettings
         {
             CaFile = own.CaFile,
@@ -111,6 +121,24 @@ internal sealed class ClientsWorkload(BenchTarget target, BenchData data) : FanO
             VerifyServerHostname = agent.VerifiesServerName,
             Domain = agent.Domain,
         };
+    }
+
+    private async Task<TlsSettings> FetchCertificateAsync()
+    {
+        (ReadOnlyMemory<byte> text, string? error) = TextInput.ReadFile(Flags.JoinTokenFile);
+        if (error is not null) throw new CallFailedException(error);
+        try
+        {
+            JoinToken token = JoinTokenText.Parse(Encoding.UTF8.GetString(text.Span), Flags.JoinTokenFile);
+            if (token.IsForServer) throw new CallFailedException($"{Flags.JoinTokenFile} is a server token; pass a client token");
+            var client = new HostJoinClient(token, current: null, static tls => new TcpDialer(tls), TimeProvider.System);
+            HostJoinResult result = await client.JoinAsync(_settings.Servers, new HostJoinRequest(), Target.Interrupted);
+            return HostJoinClient.CreateTlsSettings(result.Cas, result.Reply.Certificate, result.Key);
+        }
+        catch (Exception ex) when (ex is ConfigException or CertificateException)
+        {
+            throw new CallFailedException(ex.Message);
+        }
     }
 
     private async Task<IPEndPoint[]> FindReachableAsync()

@@ -7,22 +7,12 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Server.Acl;
 
 /// <summary>
-/// Creates the tokens in <c>acl.initial_tokens</c> as ordinary tokens. It does so only until ACLs are bootstrapped, so a token that an
-/// operator has deleted is never created again. Used only by the leader loop.
+/// Creates the tokens in <c>acl.initial_tokens</c>, and the client token in the first server token, as ordinary tokens. It does so only
+/// until ACLs are bootstrapped, so a token that an operator has deleted is never created again. Used only by the leader loop.
 /// </summary>
 internal sealed class InitialTokens(AclContext acl, ILogger logger)
 {
     private const int BatchSize = 128;
-
-    private const string DnsPolicyRules = """
-        node_prefix "" {
-          policy = "read"
-        }
-        service_prefix "" {
-          policy = "read"
-        }
-
-        """;
 
     /// <summary>Creates the missing tokens and their policy. Returns an error message, or null.</summary>
     public async ValueTask<string?> StoreAsync(AclConfig config)
@@ -37,12 +27,17 @@ internal sealed class InitialTokens(AclContext acl, ILogger logger)
 
         if (config.InitialDnsTokens.Count > 0)
         {
-            AclPolicy? stored = acl.State.AclPolicyByName(InitialTokenRules.DnsPolicyName, null).Value;
-            AclPolicy policy = stored ?? CreateDnsPolicy();
-            if (stored is null && await acl.ApplyAsync(new AclPolicySetRequest([policy])) is { } error)
-                return error;
+            RpcResult<AclLink> policy = await new AgentPolicies(acl).EnsureDnsAsync();
+            if (policy.Error is { } error) return error;
             foreach ((string node, string secret) in config.InitialDnsTokens)
-                tokens.Add(CreateToken(secret, InitialTokenRules.DescribeDnsToken(node)) with { Policies = [new AclLink(policy.Id)] });
+                tokens.Add(CreateToken(secret, InitialTokenRules.DescribeDnsToken(node)) with { Policies = [policy.Value] });
+        }
+
+        if (config.JoinToken is { JoinSecret: { Length: > 0 } joinSecret })
+        {
+            RpcResult<AclLink> policy = await new AgentPolicies(acl).EnsureJoinAsync();
+            if (policy.Error is { } error) return error;
+            tokens.Add(CreateToken(joinSecret, "client.token from init") with { Local = true, Policies = [policy.Value] });
         }
 
         tokens.RemoveAll(token => AclContext.IsTokenId(acl.State, token.SecretId));
@@ -57,16 +52,4 @@ internal sealed class InitialTokens(AclContext acl, ILogger logger)
 
     private AclToken CreateToken(string secret, string description) =>
         new() { AccessorId = acl.NewTokenId(), SecretId = secret, Description = description, CreateTime = acl.Now };
-
-    private AclPolicy CreateDnsPolicy()
-    {
-        var policy = new AclPolicy
-        {
-            Id = acl.NewId(static (state, id) => state.AclPolicy(id, null).Value is null),
-            Name = InitialTokenRules.DnsPolicyName,
-            Description = "Lets agents respond to DNS queries for all nodes and services",
-            Rules = DnsPolicyRules,
-        };
-        return policy with { Hash = AclHash.Compute(policy) };
-    }
 }

@@ -27,9 +27,9 @@ internal sealed class TokenRules(ClusterState state, Func<string> newId, GoTime 
 
     private string? Create(ref AclToken token, bool isLogin)
     {
-        if (CheckId(token.AccessorId, "AccessorID") is { } badAccessor) return badAccessor;
+        if (CheckId(state, token.AccessorId, "AccessorID") is { } badAccessor) return badAccessor;
         string accessor = token.AccessorId.Length > 0 ? token.AccessorId : newId();
-        if (CheckId(token.SecretId, "SecretID") is { } badSecret) return badSecret;
+        if (CheckId(state, token.SecretId, "SecretID") is { } badSecret) return badSecret;
         if (isLogin && token.AuthMethod.Length == 0) return "AuthMethod field is required during Login";
         if (!isLogin && token.AuthMethod.Length > 0) return "AuthMethod field is disallowed outside of Login";
         GoTime? expiry = token.Expires ? token.ExpirationTime : null;
@@ -53,7 +53,7 @@ internal sealed class TokenRules(ClusterState state, Func<string> newId, GoTime 
     }
 
     /// <summary>Validates a caller-supplied ID, which must not be in use as either an accessor ID or a secret ID.</summary>
-    private string? CheckId(string id, string name)
+    public static string? CheckId(ClusterState state, string id, string name)
     {
         if (id.Length == 0) return null;
         if (UuidText.CheckStrict(id) is not null) return $"Invalid Token: {name} is not a valid UUID";

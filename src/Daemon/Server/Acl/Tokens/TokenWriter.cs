@@ -42,14 +42,17 @@ internal sealed class TokenWriter(AclContext acl)
     /// <summary>
     /// Creates a local token for a node's agent. Like a host name, the node name may contain dots and upper-case letters.
     /// </summary>
-    public ValueTask<RpcResult<AclToken>> WriteForNodeAsync(string node, string description)
+    /// <param name="secret">Null for a random one.</param>
+    public ValueTask<RpcResult<AclToken>> WriteForNodeAsync(string node, string description, string? secret = null)
     {
         string datacenter = acl.Server.Datacenter;
         if (!acl.Routing.KeepsTokens) return new(RpcResult<AclToken>.Fail($"Local tokens are disabled in this datacenter: {datacenter}"));
+        if (secret is not null && TokenRules.CheckId(acl.State, secret, "SecretID") is { } error)
+            return new(RpcResult<AclToken>.Fail(error));
         var token = new AclToken
         {
             AccessorId = acl.NewTokenId(),
-            SecretId = acl.NewTokenId(),
+            SecretId = secret ?? acl.NewTokenId(),
             Description = description,
             Local = true,
             NodeIdentities = [new AclNodeIdentity(node, datacenter)],
