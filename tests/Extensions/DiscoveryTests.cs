@@ -84,6 +84,19 @@ public sealed class DiscoveryTests(ITestOutputHelper output)
         string[] GetDestinations() => [.. cluster.DestinationsState.AvailableDestinations.Select(static each => each.Model.Config.Address)];
     }
 
+    [Fact]
+    public async Task Datacenter_group_is_followed_with_blocking_queries()
+    {
+        await using TestAgent agent = await TestAgents.StartAsync(new() { Config = """datacenter_groups { all = ["*"] }""" });
+        await agent.RegisterWebAsync("one", 1001);
+        await using ServiceProvider services = CreateServices(agent, static options => options.Datacenter = "all").BuildServiceProvider();
+        await Until.True(async () => await ResolveAsync(services, "http://web") == "127.0.0.1:1001");
+
+        await agent.PutAsync("agent/check/fail/one");
+
+        await Until.True(async () => await ResolveAsync(services, "http://web") == Fallback);
+    }
+
     /// <summary>The fastest of several rounds excludes the delays of a loaded machine, but not those of polling.</summary>
     [Fact]
     public async Task Failing_instance_is_dropped_within_milliseconds()

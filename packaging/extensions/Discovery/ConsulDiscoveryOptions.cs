@@ -6,7 +6,7 @@ public sealed class ConsulDiscoveryOptions
     /// <summary>Whether instances with a check in the warning state are excluded too. The default is false, as in DNS.</summary>
     public bool OnlyPassing { get; set; }
 
-    /// <summary>The datacenter of the services; null for the agent's.</summary>
+    /// <summary>The datacenter or datacenter group of the services; null for the agent's.</summary>
     public string? Datacenter { get; set; }
 
     /// <summary>A filter expression for the instances of every service, such as <c>Service.Meta.stage == "canary"</c>.</summary>

@@ -11,7 +11,7 @@ internal sealed record HealthChange(string Node, [property: JsonPropertyName("Se
 
 internal sealed record HealthInstance(HealthNode Node, HealthService Service, InstanceCheck[]? Checks);
 
-internal sealed record HealthNode(string Node, string Address);
+internal sealed record HealthNode(string Node, string Address, string? Datacenter = null);
 
 internal sealed record HealthService(
     [property: JsonPropertyName("ID")] string Id, string? Address, int Port, string[]? Tags, Dictionary<string, string>? Meta,

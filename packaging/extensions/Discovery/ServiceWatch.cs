@@ -10,7 +10,7 @@ internal sealed class ServiceWatch(AgentClient agent, string name, ConsulDiscove
     internal static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2), HostPollInterval = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan s_cacheRetryInterval = TimeSpan.FromMinutes(1);
 
-    private readonly Dictionary<(string Node, string Id), InstanceEndpoints> _healthy = [];
+    private readonly Dictionary<(string? Datacenter, string Node, string Id), InstanceEndpoints> _healthy = [];
     private readonly string _name = name;
     private readonly TimeProvider _time = agent.Time;
     private volatile Result _current = new([]);
@@ -59,14 +59,14 @@ internal sealed class ServiceWatch(AgentClient agent, string name, ConsulDiscove
         return true;
     }
 
-    protected override void ApplyResync(byte[] data) => Replace(Parse(data, AgentJson.Default.HealthResync).Instances);
+    protected override void ApplyResync(byte[] data) => Replace(Parse(data, AgentJson.Default.HealthResync).Instances, isList: false);
 
-    protected override void ApplyList(byte[] data) => Replace(Parse(data, AgentJson.Default.HealthInstanceArray));
+    protected override void ApplyList(byte[] data) => Replace(Parse(data, AgentJson.Default.HealthInstanceArray), isList: true);
 
     protected override void ApplyChange(byte[] data)
     {
         foreach (HealthChange change in Parse(data, AgentJson.Default.HealthCommit).Changes)
-            Set(change.Node, change.ServiceId, change.Instance);
+            Set(datacenter: null, change.Node, change.ServiceId, change.Instance);
     }
 
     protected override void Publish()
@@ -110,18 +110,20 @@ internal sealed class ServiceWatch(AgentClient agent, string name, ConsulDiscove
         return await budget.PollAsync(query, isCached: false, cancellation).ConfigureAwait(false);
     }
 
-    private void Replace(HealthInstance[] instances)
+    /// <param name="isList">Only a list can cover several datacenters, which may use the same names.</param>
+    private void Replace(HealthInstance[] instances, bool isList)
     {
         _healthy.Clear();
-        foreach (HealthInstance instance in instances) Set(instance.Node.Node, instance.Service.Id, instance);
+        foreach (HealthInstance instance in instances)
+            Set(isList ? instance.Node.Datacenter : null, instance.Node.Node, instance.Service.Id, instance);
     }
 
-    private void Set(string node, string id, HealthInstance? instance)
+    private void Set(string? datacenter, string node, string id, HealthInstance? instance)
     {
         _hasHadInstances = true;
 
         // Node names ignore case.
-        (string, string) key = (node.ToLowerInvariant(), id);
+        (string?, string, string) key = (datacenter, node.ToLowerInvariant(), id);
         if (instance is not null && IsHealthy(instance) && InstanceEndpoints.Create(instance) is { } endpoints) _healthy[key] = endpoints;
         else _healthy.Remove(key);
     }

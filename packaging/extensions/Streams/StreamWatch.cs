@@ -17,6 +17,9 @@ internal abstract class StreamWatch(AgentClient agent, string path, string subje
     /// <summary>The start of an agent's error if its server has no event streams.</summary>
     private const string ServerLacksStreams = "Change streams are not supported by a server";
 
+    /// <summary>Part of an agent's error for a datacenter group, which supports only blocking queries.</summary>
+    private const string GroupLacksStreams = "is a datacenter group";
+
     /// <summary>The agent sends a comment every 15 seconds, so a connection that is silent for this long is dead.</summary>
     internal static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(45);
 
@@ -149,7 +152,7 @@ internal abstract class StreamWatch(AgentClient agent, string path, string subje
         }
     }
 
-    /// <returns>False if the agent or its server has no event streams.</returns>
+    /// <returns>False if there is no event stream for the list.</returns>
     private async Task<bool> TryFollowAsync()
     {
         try
@@ -158,7 +161,8 @@ internal abstract class StreamWatch(AgentClient agent, string path, string subje
             return true;
         }
         catch (ConsulAgentException ex) when (
-            ex.StatusCode == HttpStatusCode.NotFound || ex.Message.Contains(ServerLacksStreams, StringComparison.Ordinal))
+            ex.StatusCode == HttpStatusCode.NotFound || ex.Message.Contains(ServerLacksStreams, StringComparison.Ordinal)
+            || ex.Message.Contains(GroupLacksStreams, StringComparison.Ordinal))
         {
             return false;
         }

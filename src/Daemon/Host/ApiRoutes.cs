@@ -51,7 +51,8 @@ internal static class ApiRoutes
         new FederationEndpoint(services).Map(routes);
         new PeeringEndpoint(services).Map(routes);
         new CoordinateEndpoint(services, () => context.Config.Node.DisableCoordinates).Map(routes);
-        new StatusEndpoint(services).Map(routes);
+        var status = new StatusEndpoint(services);
+        status.Map(routes);
         new OperatorRaftEndpoint(services).Map(routes);
         new OperatorAutopilotEndpoint(services).Map(routes);
         new OperatorKeyringEndpoint(services).Map(routes);
@@ -66,7 +67,7 @@ internal static class ApiRoutes
         new DnsAccessEndpoint(tokens, authorization).Map(routes);
         UnsupportedEndpoint.Map(routes);
         new AgentTopEndpoint(routes.Sampler, authorization, context.Time).Map(routes);
-        new GroupEndpoint(caches.GroupReader, catalog, health, datacenter).Map(routes);
+        new GroupEndpoint(caches.GroupReader, catalog, health, status, datacenter).Map(routes);
         foreach (Route route in routes.Routes)
         {
             if (callers.IsEnabled && route.Traits.BodyPermission is { } resources) route.BodyGate = new BodyGate(callers, resources);

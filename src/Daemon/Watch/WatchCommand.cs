@@ -2,6 +2,7 @@ using System.Text.Json;
 using Consul.Fast.Daemon.Cli;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
+using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Telemetry.Logging;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.Platform;
@@ -122,9 +123,19 @@ internal sealed class WatchCommand : ClientCommand
             if (command is null || error is not null) await stop.CancelAsync();
         }
 
-        void ReportError(string error, TimeSpan retry) => context.Error.WriteLine(
-            $"{DateTime.UtcNow:yyyy-MM-ddTHH:mm:ss.fffZ} [ERROR] watch.watch: Watch errored: "
-            + $"type={plan.Type} error={TerminalText.Escape(LogValue.FormatForText(error))} "
-            + $"retry={LogValue.FormatForText(retry)}");
+        void ReportError(string error, TimeSpan retry)
+        {
+            if (GroupGate.IsRejection(error))
+            {
+                exitCode = context.Fail($"Error querying Consul agent: {error}");
+                stop.Cancel();
+                return;
+            }
+
+            context.Error.WriteLine(
+                $"{DateTime.UtcNow:yyyy-MM-ddTHH:mm:ss.fffZ} [ERROR] watch.watch: Watch errored: "
+                + $"type={plan.Type} error={TerminalText.Escape(LogValue.FormatForText(error))} "
+                + $"retry={LogValue.FormatForText(retry)}");
+        }
     }
 }

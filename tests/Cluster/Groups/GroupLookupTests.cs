@@ -139,11 +139,22 @@ public sealed class GroupLookupTests
     });
 
     [Fact]
+    public Task Near_and_status_refer_to_the_agents_datacenter() => RunAsync(async federation =>
+    {
+        Api api = federation.Fra.Api;
+
+        Assert.Equal("fra ams nyc", ListDatacenters(await api.Get($"/v1/health/service/web?dc=global&near=_agent&token={Root}")));
+        Assert.Equal("ams fra nyc", ListDatacenters(await api.Get($"/v1/health/service/web?dc=global&token={Root}")));
+        foreach (string path in new[] { "/v1/status/leader", "/v1/status/peers" })
+            Assert.Equal((await api.Get(path)).Text, (await api.Get($"{path}?dc=global")).Expect(200).Text);
+    });
+
+    [Fact]
     public Task Requests_that_need_one_datacenter_are_rejected() => RunAsync(async federation =>
     {
         string[] reads =
         [
-            $"{Web}&consistent", $"{Web}&peer=east", $"{Web}&near=_agent", $"{Web}&merge-central-config", "/v1/kv/a?dc=eu",
+            $"{Web}&consistent", $"{Web}&peer=east", $"{Web}&merge-central-config", "/v1/kv/a?dc=eu",
             "/v1/health/connect/web?dc=eu", "/v1/health/ingress/web?dc=eu", "/v1/catalog/connect/web?dc=eu", "/v1/catalog/nodes?dc=eu",
             "/v1/discovery-chain/web?dc=eu", "/v1/stream/health/service/web?dc=eu",
         ];

@@ -150,6 +150,84 @@ public sealed class GroupOutageTests
             async () => (await federation.WithinSecondAsync(() => federation.GetAsync(Web))).Status == 500, "all members to be omitted");
     });
 
+    [Fact]
+    public Task Empty_result_of_a_missing_member_stays_empty_and_a_wakeup_has_the_member_again() => RunAsync(async federation =>
+    {
+        const string Services = "/v1/catalog/services?dc=global";
+        await federation.RegisterAsync("nyc", "db", "critical");
+        string[] empty = ["/v1/health/service/idle?dc=global", "/v1/health/service/db?dc=global&passing"];
+        foreach (string path in empty.Append(Web).Append(Services)) (await federation.GetAsync(path)).Expect(200);
+
+        federation.Nyc.Pause();
+        await federation.Cluster.Delay(TimeSpan.FromMinutes(2));
+
+        foreach (string path in empty)
+        {
+            AgentResponse response = await federation.GetAsync(path);
+            Assert.Equal(("", "nyc"), (ListDatacenters(response), response.Headers[MissingHeader]));
+        }
+
+        (await federation.GetAsync("/v1/health/service/db?dc=global")).Expect(500);
+        Assert.Equal("ams fra", ListDatacenters(await federation.GetAsync(Web)));
+        Task<AgentResponse> wakeup = federation.GetAsync($"{Services}&index={(await federation.GetAsync(Services)).Index}");
+        federation.Nyc.Resume();
+        (await wakeup).Expect(200);
+        Assert.Equal("ams fra nyc", ListDatacenters(await federation.GetAsync(Web)));
+    });
+
+    [Fact]
+    public Task Last_DNS_result_is_served_only_while_the_agent_reaches_no_server() => RunAsync(async federation =>
+    {
+        federation.Client.Flags.Add("""-hcl=dns_config { stale_if_error = "1h" }""");
+        await federation.ReloadAsync("""far = ["nyc"]""");
+        Assert.Equal((3, 1), (await CountAsync("global"), await CountAsync("far")));
+
+        federation.Cluster.Network.Partition(federation.Client);
+        await federation.Cluster.Delay(TimeSpan.FromMinutes(2));
+        Assert.Equal((3, 1), (await CountAsync("global"), await CountAsync("far")));
+
+        federation.Nyc.Pause();
+        federation.Cluster.Network.Heal();
+        await federation.Cluster.UntilAsync(async () => await CountAsync("global") == 2, "the current result");
+        Assert.Equal(0, await CountAsync("far"));
+
+        async Task<int> CountAsync(string group) => (await federation.ResolveAsync($"web.service.{group}.consul")).Answers.Length;
+    });
+
+    [Fact]
+    public Task Lookup_leaves_a_members_server_that_has_lost_its_leader() => VirtualCluster.RunAsync(seed: 0, async cluster =>
+    {
+        ClusterAgent near = (await cluster.StartServersAsync(1, """-hcl=datacenter_groups { far = ["dc2"] }"""))[0];
+        ClusterAgent[] servers = await cluster.StartServersAsync(
+            3, "-datacenter=dc2", $"-retry-join-wan={near.Address}", "-hcl=autopilot { cleanup_dead_servers = false }");
+        await cluster.UntilAsync(async () => (await near.Api.Get("/v1/agent/members?wan=1")).Json.GetArrayLength() == 4, "the WAN pool");
+
+        // One of the rounds cuts off the server that holds the query.
+        for (int round = 0; round < servers.Length; round++)
+        {
+            ClusterAgent[] others = [.. servers.Except([servers[round]])];
+            await UntilListedAsync(others[0], port: 10 + round, TimeSpan.FromMinutes(1));
+            foreach (ClusterAgent other in others) cluster.Network.CutLink(servers[round], other);
+            await UntilListedAsync(others[0], port: 20 + round, TimeSpan.FromSeconds(30));
+            cluster.Network.Heal();
+            await cluster.UntilAsync(async () => (await servers[round].Api.Get("/v1/operator/autopilot/health")).Status == 200, "all servers");
+        }
+
+        foreach (ClusterAgent server in servers) cluster.Network.CutLink(server, servers[(Array.IndexOf(servers, server) + 1) % 3]);
+        await cluster.Delay(TimeSpan.FromMinutes(1));
+        Assert.Equal("dc2", ListDatacenters(await near.Api.Get("/v1/health/service/web?dc=far")));
+
+        async Task UntilListedAsync(ClusterAgent server, int port, TimeSpan deadline)
+        {
+            TimeSpan start = cluster.Elapsed;
+            string body = $$$"""{"Node": "app", "Address": "10.2.0.1", "Service": {"Service": "web", "Port": {{{port}}} }}""";
+            await cluster.UntilAsync(async () => (await server.Api.Put("/v1/catalog/register", body)).Status == 200, "the registration");
+            await cluster.UntilAsync(
+                async () => (await near.Api.Get("/v1/health/service/web?dc=far")).Text.Contains($"\"Port\":{port}", StringComparison.Ordinal),
+                $"port {port}", deadline - (cluster.Elapsed - start));
+        }
+    });
+
     private static void Silence(Federation federation, bool isFrozen)
     {
         if (isFrozen) federation.Nyc.Pause();

@@ -73,13 +73,13 @@ internal sealed class GroupEntry<TRequest, TRow> : CacheEntry
         }
     }
 
-    /// <summary>Waits until the healthy members' entries are as current as their leaders.</summary>
+    /// <summary>Waits until the reachable members' entries are as current as their leaders.</summary>
     public async Task CatchUpAsync(TimeSpan limit)
     {
-        MemberFeed<TRequest, TRow>[] healthy;
-        lock (_cache.Gate) healthy = Array.FindAll(_feeds, static feed => feed.Entry is { Value: not null, Failure: null });
+        MemberFeed<TRequest, TRow>[] reachable;
+        lock (_cache.Gate) reachable = Array.FindAll(_feeds, static feed => feed.IsReachable);
         using var timeout = new CancellationTokenSource(limit, _cache.Time);
-        await Task.WhenAll(healthy.Select(feed => feed.CatchUpAsync(timeout.Token)));
+        await Task.WhenAll(reachable.Select(feed => feed.CatchUpAsync(timeout.Token)));
     }
 
     /// <param name="changed">The members' contributions, if they differ from those of the last result.</param>

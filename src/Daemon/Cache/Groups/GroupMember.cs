@@ -14,6 +14,9 @@ internal sealed class GroupMember(string name, IMetricSeries missing, TimeProvid
 
     public string Name => name;
 
+    /// <summary>The time on the cache's clock of the latest successful fetch that any lookup has seen. Requires the cache's lock.</summary>
+    public TimeSpan FetchedAt { get; set; }
+
     /// <summary>Whether a recent lookup has omitted the member because it did not respond, and none has included it since.</summary>
     public bool IsUnavailable => IsRecent(_unavailable);
 

@@ -15,8 +15,8 @@ internal sealed class GroupReader(DatacenterGroups groups, AgentCache cache)
     public DatacenterGroups Groups => groups;
 
     /// <summary>
-    /// Reads the group that the request names as its datacenter. A result can lack members, and the caller must then report
-    /// <see cref="GroupResult{TRow}.FormatEmptyError"/> instead of an empty list.
+    /// Reads the group that the request names as its datacenter. Before the caller returns an empty list, it must check
+    /// <see cref="GroupResult{TRow}.MayLackRows"/>.
     /// </summary>
     [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     public async ValueTask<RpcResult<GroupResult<TRow>>> ReadAsync<TRequest, TRow>(GroupQuery<TRequest, TRow> query, TRequest request)

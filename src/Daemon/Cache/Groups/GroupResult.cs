@@ -10,6 +10,9 @@ namespace Consul.Fast.Daemon.Cache.Groups;
 internal readonly record struct MemberResult<TRow>(
     GroupMember Member, IReadOnlyList<TRow>? Rows, QueryMeta Meta, long Bytes, string Error = "", bool IsDenied = false)
 {
+    /// <summary>The expired result of a missing member; null if there is none.</summary>
+    public IReadOnlyList<TRow>? LastRows { get; init; }
+
     public static MemberResult<TRow> Missing(GroupMember member, string error, bool isDenied) =>
         new(member, Rows: null, Meta: default, Bytes: 0, error, isDenied);
 }
@@ -19,12 +22,13 @@ internal sealed class GroupResult<TRow>
 {
     private readonly string _group;
     private readonly MemberResult<TRow>[] _missing;
+    private readonly Func<IEnumerable<(string, TRow)>, TRow[]> _merge;
 
     public GroupResult(string group, MemberResult<TRow>[] members, Func<IEnumerable<(string, TRow)>, TRow[]> merge)
     {
-        (_group, Members) = (group, members);
+        (_group, Members, _merge) = (group, members, merge);
         _missing = Array.FindAll(members, static each => each.Rows is null);
-        Rows = merge(from each in members from row in each.Rows ?? [] select (each.Member.Name, row));
+        Rows = Merge(members);
         Missing = string.Join(',', _missing.Select(static each => each.Member.Name));
         Meta = members.Where(static each => each.Rows is not null).Select(static each => each.Meta)
             .Aggregate(new QueryMeta(Index: 0, LastContactNs: 0, KnownLeader: HasMember), Add);
@@ -46,6 +50,14 @@ internal sealed class GroupResult<TRow>
     /// <summary>Whether any member is present.</summary>
     public bool HasMember => _missing.Length < Members.Length;
 
+    /// <summary>Returns the rows with those of one member first.</summary>
+    public IReadOnlyList<TRow> GetRowsStartingWith(string datacenter) => Merge(Members.OrderBy(each => each.Member.Name != datacenter));
+
+    /// <summary>Returns whether a lookup that selects none of the rows may be empty only because members are missing.</summary>
+    /// <param name="selectsNone">Returns whether the lookup selects none of some rows.</param>
+    public bool MayLackRows(Func<IReadOnlyList<TRow>, bool> selectsNone) =>
+        !HasMember || _missing.Any(each => each.LastRows is not { } last || !selectsNone(last));
+
     /// <summary>Returns a member's rejection of the filter, unless another member, which may run a later version, accepts it.</summary>
     public string? FindFilterError() =>
         HasMember ? null : _missing.Select(static each => each.Error).FirstOrDefault(FilterExpression.IsCompileError);
@@ -66,4 +78,7 @@ internal sealed class GroupResult<TRow>
     {
         FilteredByAcls = sum.FilteredByAcls || member.FilteredByAcls,
     };
+
+    private TRow[] Merge(IEnumerable<MemberResult<TRow>> members) =>
+        _merge(from each in members from row in each.Rows ?? [] select (each.Member.Name, row));
 }

@@ -34,6 +34,9 @@ internal sealed class MemberFeed<TRequest, TRow>(
     public TimeSpan PendingUntil =>
         Entry is { Value: null, Failure: null } && _denial is null ? _openedAt + GroupTimes.FirstResultWait : TimeSpan.Zero;
 
+    /// <summary>Whether the entry is current, or the member has served another entry since this one failed.</summary>
+    public bool IsReachable => Entry is { LostAt: { } lost } ? member.FetchedAt > lost : Entry is { Value: not null };
+
     /// <summary>Returns the member's current contribution, and starts a fetch if one is due.</summary>
     public MemberResult<TRow> Read(ResolvedToken? caller, TimeSpan now)
     {
@@ -51,9 +54,11 @@ internal sealed class MemberFeed<TRequest, TRow>(
         if (entry.Phase == FetchPhase.Idle || now - entry.Failure?.At >= GroupTimes.RetryInterval) _ = entry.FetchAsync(now);
         if (entry.Value is not null || entry.Failure is not null) _denial = null;
         _hasAccepted |= entry.Value is not null;
-        return entry.Value is not null && now - (entry.LostAt ?? now) < GroupTimes.Retention
-            ? new MemberResult<TRow>(member, entry.Reply.Value, entry.Reply.Meta, entry.Bytes)
-            : MemberResult<TRow>.Missing(member, _denial ?? entry.Failure?.Error ?? s_timeout, isDenied: _denial is not null);
+        if (entry.FetchedAt > member.FetchedAt) member.FetchedAt = entry.FetchedAt;
+        var missing = MemberResult<TRow>.Missing(member, _denial ?? entry.Failure?.Error ?? s_timeout, isDenied: _denial is not null);
+        return entry.Value is null ? missing
+            : now - (entry.LostAt ?? now) >= GroupTimes.Retention ? missing with { LastRows = entry.Reply.Value, Bytes = entry.Bytes }
+            : new MemberResult<TRow>(member, entry.Reply.Value, entry.Reply.Meta, entry.Bytes);
     }
 
     /// <summary>
@@ -69,7 +74,14 @@ internal sealed class MemberFeed<TRequest, TRow>(
         current.RequireLeader();
         current.Cancellation = cancellation;
         RpcResult<IReadOnlyList<TRow>> reply = await cache.Services.CallAsync(type.Method, current);
-        if (reply.Error is not null || reply.Meta.Index <= 1) return;
+        if (reply.Error is not null) return;
+        lock (cache.Gate)
+        {
+            // The entry's own fetch would confirm an unchanged result only after blocking for a while.
+            if (Entry is { LostAt: not null, Value: not null } entry && entry.Index == reply.Meta.Index) entry.LostAt = cache.Now;
+        }
+
+        if (reply.Meta.Index <= 1) return;
         current.MinQueryIndex = reply.Meta.Index - 1;
         await cache.WaitAsync(type, current);
     }

@@ -240,13 +240,19 @@ internal sealed class ZoneSearch : IAliases
     private async ValueTask<ZoneResult> FindInGroupAsync(QuestionName name, ServiceSpecificRequest request, DnsLookup lookup)
     {
         RpcResult<GroupResult<CheckServiceNode>> found = await _catalog.ReadGroupAsync(request, lookup);
+        IReadOnlyList<CheckServiceNode>? last =
+            _catalog.Fallback is { } fallback ? await fallback.CoverGroupAsync(found, request, lookup) : null;
+        if (last is not null) return await MakeRecordsAsync(name, RemoveDeparted(last), datacenter: null, lookup);
         if (found.Error is { } error) return Fail(ZoneResult.Failed, error, lookup);
         lookup.IsPartial = found.Value.IsPartial;
-        IReadOnlyList<CheckServiceNode> rows = _catalog.DepartedNodes?.ApplyToGroup(found.Value.Rows, lookup.Settings) ?? found.Value.Rows;
+        IReadOnlyList<CheckServiceNode> rows = RemoveDeparted(found.Value.Rows);
         if (lookup.Note(rows == found.Value.Rows ? found.Value : rows)) return ZoneResult.Empty;
         ZoneResult result = await MakeRecordsAsync(name, rows, datacenter: null, lookup);
         return result.Kind == ZoneResultKind.Unknown && found.Value.IsPartial
             ? Fail(ZoneResult.Failed, found.Value.FormatEmptyError(), lookup) : result;
+
+        IReadOnlyList<CheckServiceNode> RemoveDeparted(IReadOnlyList<CheckServiceNode> instances) =>
+            _catalog.DepartedNodes?.ApplyToGroup(instances, lookup.Settings) ?? instances;
     }
 
     /// <param name="datacenter">See <see cref="ServiceRecords.MakeAsync"/>.</param>

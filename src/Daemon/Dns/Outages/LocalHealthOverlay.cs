@@ -15,11 +15,18 @@ internal sealed class LocalHealthOverlay(LocalState local, string ownDatacenter)
     public object Apply(object result, QueryRequest request) => (result, request) switch
     {
         (IReadOnlyList<CheckServiceNode> instances, ServiceSpecificRequest lookup) when lookup.Datacenter == ownDatacenter =>
-            instances.Select(Update).OfType<CheckServiceNode>().Where(each => !IsLocal(each) || HasTags(each, lookup)).ToArray(),
+            instances.Select(each => Select(each, lookup)).OfType<CheckServiceNode>().ToArray(),
         (PreparedQueryExecuteResponse query, _) when query.Datacenter == ownDatacenter =>
             query.Where(instance => IsSelected(instance, query.Selection)),
         _ => result,
     };
+
+    /// <summary>Another datacenter may have a node of the same name.</summary>
+    public CheckServiceNode[] ApplyToGroup(IReadOnlyList<CheckServiceNode> instances, ServiceSpecificRequest lookup) =>
+        [.. instances.Select(each => each.Node.Datacenter == ownDatacenter ? Select(each, lookup) : each).OfType<CheckServiceNode>()];
+
+    private CheckServiceNode? Select(CheckServiceNode instance, ServiceSpecificRequest lookup) =>
+        Update(instance) is { } current && (!IsLocal(current) || HasTags(current, lookup)) ? current : null;
 
     private static bool HasTags(CheckServiceNode instance, ServiceSpecificRequest lookup) => !lookup.SelectsByTags
         || lookup.RequiredTags!.All(tag => instance.Service.Tags?.Contains(tag, StringComparer.OrdinalIgnoreCase) == true);

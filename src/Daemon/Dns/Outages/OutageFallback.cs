@@ -3,15 +3,18 @@ using System.Runtime.CompilerServices;
 using Consul.Fast.Daemon.Agent.Local;
 using Consul.Fast.Daemon.Cache;
 using Consul.Fast.Daemon.Cache.Core;
+using Consul.Fast.Daemon.Cache.Groups;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Dns.Answers;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Telemetry;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Net.Tasks;
 using Consul.Fast.Net.Timers;
+using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Dns.Outages;
 
@@ -42,13 +45,35 @@ internal sealed class OutageFallback(AgentConfig config, RpcServices services, L
     /// <summary>Reads from the servers, or else returns the last result and marks the lookup.</summary>
     public ValueTask<RpcResult<T>> ReadAsync<TRequest, T>(
         CatalogReader reader, ServiceMethod<TRequest, T> method, TRequest request, DnsLookup lookup)
-        where TRequest : QueryRequest
+        where TRequest : QueryRequest =>
+        IsEnabled(lookup) ? ReadOrFallBackAsync(reader, method, request, lookup) : reader.QueryServersAsync(method, request, lookup);
+
+    /// <summary>
+    /// Retains the result of a group's lookup. Returns the last result and marks the lookup if that result lacks all members, because no
+    /// server is available. Otherwise returns null.
+    /// </summary>
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
+    public async ValueTask<IReadOnlyList<CheckServiceNode>?> CoverGroupAsync(
+        RpcResult<GroupResult<CheckServiceNode>> found, ServiceSpecificRequest request, DnsLookup lookup)
     {
-        if (lookup.Settings.Config is { StaleIfError.Ticks: > 0, AllowStale: true, UseCache: false } && !_deniesWhenDown)
-            return ReadOrFallBackAsync(reader, method, request, lookup);
-        // A reload has disabled the fallback, so the results would miss this read's reply.
-        if (!_table.IsEmpty) _table = CreateTable();
-        return reader.QueryServersAsync(method, request, lookup);
+        if (!IsEnabled(lookup)) return null;
+        CacheKey key = GetKey(HealthMethods.ServiceNodes.Name, request);
+        long now = timers.Time.GetTimestamp();
+        if (found is { Error: null, Value: { HasMember: true } group })
+        {
+            // During an outage, the members expire one after another.
+            if (!group.IsPartial || found.Meta.CacheAgeSeconds == 0)
+                Retain(_table, key, HealthMethods.ServiceNodes, RpcResult<IReadOnlyList<CheckServiceNode>>.Ok(group.Rows, found.Meta), now);
+            return null;
+        }
+
+        string error = found.Error ?? found.Value.FormatEmptyError();
+        if (RpcErrors.IsAclDenied(error))
+            Retain(_table, key, HealthMethods.ServiceNodes, RpcResult<IReadOnlyList<CheckServiceNode>>.Fail(error), now);
+        if (Find(key, lookup.Settings.Config) is not IReadOnlyList<CheckServiceNode> last) return null;
+        if (!_probe.IsSilent && !await _probe.ConfirmOutageAsync(request.Token)) return null;
+        (lookup.UsesLastResult, lookup.IsStorable) = (true, false);
+        return _overlay.ApplyToGroup(last, request);
     }
 
     /// <summary>Counts a response that was built from a last result.</summary>
@@ -70,6 +95,15 @@ internal sealed class OutageFallback(AgentConfig config, RpcServices services, L
             new("stale_if_error_last", string.Create(CultureInfo.InvariantCulture, $"{seconds}s")),
             new("stale_if_error_responses", served.ToString(CultureInfo.InvariantCulture)),
         ]);
+    }
+
+    private bool IsEnabled(DnsLookup lookup)
+    {
+        if (lookup.Settings.Config is { StaleIfError.Ticks: > 0, AllowStale: true, UseCache: false } && !_deniesWhenDown) return true;
+
+        // A reload has disabled the fallback, so the results would miss this lookup's reply.
+        if (!_table.IsEmpty) _table = CreateTable();
+        return false;
     }
 
     [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
@@ -132,6 +166,13 @@ internal sealed class OutageFallback(AgentConfig config, RpcServices services, L
         long readAt = timers.Time.GetTimestamp();
         RpcResult<T> result = await reader.QueryServersAsync(method, request, lookup);
         if (result.Error is null) _probe.NoteReply();
+        Retain(table, key, method, result, readAt);
+        return result;
+    }
+
+    private void Retain<TRequest, T>(
+        LastResultTable table, in CacheKey key, ServiceMethod<TRequest, T> method, in RpcResult<T> result, long readAt)
+    {
         if (result.Error is { } error)
         {
             if (RpcErrors.IsTokenNotFound(error)) _table = CreateTable();
@@ -148,8 +189,6 @@ internal sealed class OutageFallback(AgentConfig config, RpcServices services, L
         {
             table.Invalidate(key, readAt);
         }
-
-        return result;
     }
 
     private static LastResultTable CreateTable() => new(MemoryBudget.Process.LastResultBytes);

@@ -7,7 +7,11 @@ namespace Consul.Fast.Daemon.Http.Routing;
 /// <param name="groupHandler">Serves them; null if the route rejects them.</param>
 internal sealed class GroupGate(DatacenterGroups groups, HttpHandler? groupHandler)
 {
+    private const string Rejection = "is a datacenter group, but";
+
     private DatacenterGroups Groups => groups;
+
+    public static bool IsRejection(string error) => error.Contains(Rejection, StringComparison.Ordinal);
 
     /// <summary>Allocates nothing on an agent without groups.</summary>
     public bool Matches(HttpExchange exchange) => !groups.IsEmpty && groups.IsConfigured(exchange.Datacenter());
@@ -32,5 +36,5 @@ internal sealed class GroupGate(DatacenterGroups groups, HttpHandler? groupHandl
 
     /// <param name="feature">What the request uses, although a group does not support it.</param>
     public static void Reject(HttpExchange exchange, string group, string feature) =>
-        exchange.BadRequest($"{GoText.Quote(group)} is a datacenter group, but {feature} needs a single datacenter");
+        exchange.BadRequest($"{GoText.Quote(group)} {Rejection} {feature} needs a single datacenter");
 }

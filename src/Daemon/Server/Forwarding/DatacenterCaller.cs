@@ -1,4 +1,6 @@
 using System.Runtime.CompilerServices;
+using Consul.Fast.Daemon.Client;
+using Consul.Fast.Daemon.Client.Core;
 using Consul.Fast.Daemon.Datacenters;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
@@ -26,7 +28,7 @@ internal sealed class DatacenterCaller(
 
     public Func<string, bool> IsLocalToken => isLocalToken;
 
-    private ForwardedQueryWatch Queries => field ??= new ForwardedQueryWatch(pool, this);
+    private ForwardedQueryWatch Queries => field ??= new ForwardedQueryWatch(pool, this) { TryLeaveLaggingAsync = TryLeaveLaggingAsync };
 
     /// <param name="datacenter">The target datacenter, which must not be the local datacenter.</param>
     [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
@@ -90,8 +92,23 @@ internal sealed class DatacenterCaller(
         int silent = all.Count(pool.Liveness.IsSilent);
         if (!pool.Liveness.IsSilent(server)) return false;
         if (silent == all.Count) onStranded?.Invoke();
-        if (all.FirstOrDefault(pool.Liveness.IsResponsive) is not { } next) return false;
-        foreach (RpcServerAddress passedOver in all.TakeWhile(other => other != next)) routes.NotifyUnable(passedOver);
+        return TryPrefer(all.FirstOrDefault(pool.Liveness.IsResponsive));
+    }
+
+    /// <summary>A datacenter without any current server keeps its queries, because stale results are better than none.</summary>
+    private async Task<bool> TryLeaveLaggingAsync(RpcServerAddress server)
+    {
+        RpcServerAddress[] others = [.. routes.ListServers(server.Datacenter).Where(other => other != server)];
+        if (others.Length == 0 || !(await ServerLag.ProbeAsync(pool, server) > LocalRoute.LagMax)) return false;
+        TimeSpan?[] lags = await Task.WhenAll(others.Select(other => ServerLag.ProbeAsync(pool, other)));
+        return TryPrefer(others.Where((_, index) => lags[index] <= LocalRoute.LagMax).FirstOrDefault());
+    }
+
+    private bool TryPrefer(RpcServerAddress? next)
+    {
+        if (next is null) return false;
+        foreach (RpcServerAddress passedOver in routes.ListServers(next.Datacenter).TakeWhile(other => other != next))
+            routes.NotifyUnable(passedOver);
         return true;
     }
 

@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Client.Core;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Net.Timers;
 
@@ -10,7 +11,14 @@ namespace Consul.Fast.Daemon.Server.Forwarding;
 internal sealed class ForwardedQueryWatch(RpcPool pool, IServerFailover sender) : TimerEntry, IThreadPoolWorkItem
 {
     private readonly BlockingReads _queries = new();
+    private (Task Task, long StartedAt) _probes = (Task.CompletedTask, pool.Timers.Time.GetTimestamp());
     private bool _isScheduled;
+
+    /// <summary>
+    /// Routes later RPCs away from a server that has lost its leader, which also looks like one without changes, and returns whether it
+    /// has done so. Null if the queries wait only on leaders.
+    /// </summary>
+    public Func<RpcServerAddress, Task<bool>>? TryLeaveLaggingAsync { get; init; }
 
     /// <summary>Registers one attempt of an RPC, until the result is disposed. Returns null unless it is a blocking query.</summary>
     public BlockingReads.Attempt? Register<TRequest, TReply>(
@@ -25,7 +33,11 @@ internal sealed class ForwardedQueryWatch(RpcPool pool, IServerFailover sender) 
     public void Execute()
     {
         Volatile.Write(ref _isScheduled, false);
-        foreach (RpcServerAddress server in _queries.ListServers())
+        RpcServerAddress[] servers = _queries.ListServers();
+        TimeProvider time = pool.Timers.Time;
+        bool isDue = _probes.Task.IsCompleted && time.GetElapsedTime(_probes.StartedAt) >= LocalRoute.ProbeInterval;
+        if (isDue && TryLeaveLaggingAsync is not null) _probes = (Task.WhenAll(servers.Select(ProbeAsync)), time.GetTimestamp());
+        foreach (RpcServerAddress server in servers)
         {
             // A sender pings the possible replacements too, which a responsive server does not need.
             if (pool.Liveness.IsSilent(server) && sender.TryLeave(server, onStranded: null)) _ = _queries.MoveAsync(server);
@@ -34,6 +46,11 @@ internal sealed class ForwardedQueryWatch(RpcPool pool, IServerFailover sender) 
     }
 
     protected override void OnTimer() => ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+
+    private async Task ProbeAsync(RpcServerAddress server)
+    {
+        if (await TryLeaveLaggingAsync!(server)) await _queries.MoveAsync(server);
+    }
 
     private void Schedule()
     {

@@ -9,7 +9,8 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary>Serves the discovery reads whose <c>?dc</c> names a datacenter group, and makes the other routes reject a group.</summary>
 /// <param name="datacenter">The agent's datacenter.</param>
-internal sealed class GroupEndpoint(GroupReader reader, CatalogEndpoint catalog, HealthEndpoint health, string datacenter)
+internal sealed class GroupEndpoint(
+    GroupReader reader, CatalogEndpoint catalog, HealthEndpoint health, StatusEndpoint status, string datacenter)
 {
     public const string MissingHeader = "X-Consul-Missing-Datacenters";
 
@@ -45,6 +46,10 @@ internal sealed class GroupEndpoint(GroupReader reader, CatalogEndpoint catalog,
                 GroupQueries.Services, parse: null,
                 render: (response, request, rows) =>
                     catalog.ServiceLists.SendAsync(response, ListCacheKeys.UnlessNarrowed(request, request.Datacenter), rows)),
+
+            // Programs call these to test their agent before the first lookup.
+            ["/v1/status/leader"] = exchange => status.LeaderAsync(exchange, datacenter),
+            ["/v1/status/peers"] = exchange => status.PeersAsync(exchange, datacenter),
         };
         foreach (Route route in routes.Routes)
         {
@@ -60,16 +65,35 @@ internal sealed class GroupEndpoint(GroupReader reader, CatalogEndpoint catalog,
         GroupQuery<TRequest, TRow> query, ReadParser<TRequest>? parse, ReadRenderer<TRequest, IReadOnlyList<TRow>> render,
         Func<ReadResponse, IReadOnlyList<TRow>, bool>? isEmpty = null)
         where TRequest : QueryRequest, new() => ReadRoute.Create<TRequest, GroupResult<TRow>>(
-            request => reader.ReadAsync(query, request), s_style,
+            request => reader.ReadAsync(query, WithoutNear(request)), s_style,
             parse: (exchange, request) => (parse is null || parse(exchange, request)) && Prepare(exchange, request),
             render: (response, request, result) =>
             {
-                if (!result.IsPartial) return render(response, request, result.Rows);
+                // Distances are measured only within a datacenter.
+                IReadOnlyList<TRow> rows = request.Source.Node.Length > 0 ? result.GetRowsStartingWith(datacenter) : result.Rows;
+                if (!result.IsPartial) return render(response, request, rows);
                 response.WithHeader(MissingHeader, result.Missing);
-                return isEmpty?.Invoke(response, result.Rows) ?? result.Rows.Count == 0
+                return LacksRows(response, result, isEmpty)
                     ? response.ErrorAsync(result.FormatEmptyError())
-                    : render(response.WithWarning(result.DescribeMissing()), request, result.Rows);
+                    : render(response.WithWarning(result.DescribeMissing()), request, rows);
             }).HandleAsync;
+
+    private static bool LacksRows<TRow>(
+        ReadResponse response, GroupResult<TRow> result, Func<ReadResponse, IReadOnlyList<TRow>, bool>? isEmpty)
+    {
+        return SelectsNone(result.Rows) && result.MayLackRows(SelectsNone);
+
+        bool SelectsNone(IReadOnlyList<TRow> rows) => isEmpty?.Invoke(response, rows) ?? rows.Count == 0;
+    }
+
+    private static TRequest WithoutNear<TRequest>(TRequest request)
+        where TRequest : QueryRequest
+    {
+        if (request.Source.Node.Length == 0) return request;
+        var copy = (TRequest)request.Copy();
+        copy.Source = QuerySource.None;
+        return copy;
+    }
 
     /// <summary>Turns the request into a cached read. Returns false if an error response has been set.</summary>
     private static bool Prepare(HttpExchange exchange, QueryRequest request)
@@ -78,8 +102,6 @@ internal sealed class GroupEndpoint(GroupReader reader, CatalogEndpoint catalog,
         {
             { RequireConsistent: true } => "?consistent",
             { PeerName.Length: > 0 } => "?peer",
-            // Distances are measured within one datacenter, so the first instance would not be the nearest.
-            { Source.Node.Length: > 0 } => "?near",
             ServiceSpecificRequest { MergeCentralConfig: true } => $"?{DiscoveryParameters.MergeCentralConfig}",
             _ => null,
         };

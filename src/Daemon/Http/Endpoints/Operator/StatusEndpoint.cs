@@ -11,23 +11,27 @@ internal sealed class StatusEndpoint(RpcServices services)
 {
     public void Map(RouteTable routes)
     {
-        routes.Add("/v1/status/leader", "GET", LeaderAsync);
-        routes.Add("/v1/status/peers", "GET", PeersAsync);
+        routes.Add("/v1/status/leader", "GET", exchange => LeaderAsync(exchange));
+        routes.Add("/v1/status/peers", "GET", exchange => PeersAsync(exchange));
     }
 
-    private async ValueTask LeaderAsync(HttpExchange exchange)
+    /// <param name="datacenter">Replaces the one that the request names.</param>
+    public async ValueTask LeaderAsync(HttpExchange exchange, string? datacenter = null)
     {
         var request = new DcSpecificRequest();
         if (!exchange.TryParseQueryOptions(request)) return;
+        request.Datacenter = datacenter ?? request.Datacenter;
         RpcResult<string> result = await services.CallAsync(StatusMethods.Leader, request);
         if (result.Error is { } error) exchange.Error(error);
         else exchange.Json(result.Value, static (writer, leader) => writer.WriteStringValue(leader));
     }
 
-    private async ValueTask PeersAsync(HttpExchange exchange)
+    /// <inheritdoc cref="LeaderAsync"/>
+    public async ValueTask PeersAsync(HttpExchange exchange, string? datacenter = null)
     {
         var request = new DcSpecificRequest();
         if (!exchange.TryParseQueryOptions(request)) return;
+        request.Datacenter = datacenter ?? request.Datacenter;
         RpcResult<IReadOnlyList<string>> result = await services.CallAsync(StatusMethods.Peers, request);
         if (result.Error is { } error) exchange.Error(error);
         else exchange.Json(result.Value, WriteTexts);
