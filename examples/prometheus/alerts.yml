@@ -162,6 +162,16 @@ groups:
           summary: "The KV store has reached {{ $value | humanizePercentage }} of its limit on the server at {{ $labels.instance }}"
           description: "At the limit, the leader rejects writes that grow the store. Run consul-fast doctor -only=kv."
 
+      # Only the agents that enable external_checks report a value.
+      - alert: ConsulExternalChecksStopped
+        expr: max by (datacenter) (consul_external_checks_active) == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "No agent runs the external checks of datacenter {{ $labels.datacenter }}"
+          description: "Dead services stay in DNS. Run consul-fast doctor -only=services on an agent that enables external_checks."
+
       # Only the leader reports a value. A lost connection counts as unhealthy after two minutes.
       - alert: ConsulPeeringUnhealthy
         expr: max by (datacenter, peer_name) (consul_peering_healthy == 0)

@@ -49,6 +49,11 @@ internal sealed class HttpCheck : PeriodicCheck
                 ? $"HTTP {_request.Method} {_redactedTarget}: {response.Status}"
                 : $"HTTP {_request.Method} {_redactedTarget}: {response.Status} Output: {RedactBody(body, _request.Url)}");
         }
+        catch (RedirectNotAllowedException ex)
+        {
+            // The target has responded, typically with the address of a sign-in page.
+            Publish(CheckStatus.Passing, $"HTTP {_request.Method} {_redactedTarget}: {ex.Message}");
+        }
         catch (ProbeException ex)
         {
             if (!Stopped) Environment.ResultLogger.HttpRequestFailed(Type.CheckId, ex.Message);

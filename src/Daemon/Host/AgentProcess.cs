@@ -126,7 +126,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
             config.Node.Name, _local.Agent.State.Services, _execution is null ? null : _execution.Take, _logger);
         _pools.Announcements.UserEventFired += events.Take;
         _coordinates = config.Node.DisableCoordinates ? null : CreateCoordinateSender(services, callers);
-        _externalChecks = config.ExternalChecks.Enabled ? CreateExternalChecks(services) : null;
+        _externalChecks = config.ExternalChecks.Enabled ? CreateExternalChecks(services, callers) : null;
         _history = config.Ui.IsServed ? new AgentHistory(context.Time, Progress, ServerOutages.CreateTracker(server, context.Time)) : null;
         Routes = ApiRoutes.Create(
             services, _caches, _local.Agent, _tokens, callers, events, this, () => _config, _history, context, server?.Sampler,
@@ -377,8 +377,8 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         return new CoordinateSender(_pools.Lan, servers, options, () => _tokens.Agent, callers, _context.Time, _logger);
     }
 
-    private ExternalCheckHost CreateExternalChecks(RpcServices servers) => new(() => _config, new ExternalCheckContext(
-        servers, () => _config.ExternalChecks.Token is { Length: > 0 } token ? token : _tokens.Agent, _timers, _context.Metrics,
+    private ExternalCheckHost CreateExternalChecks(RpcServices servers, ITokenResolver callers) => new(() => _config, new(
+        servers, () => _config.ExternalChecks.Token is { Length: > 0 } token ? token : _tokens.Agent, callers, _timers, _context.Metrics,
         _context.Logging.CreateLogger("agent.external_checks")));
 
     /// <summary>Creates the client's certificate manager, or returns null if the certificate is not issued by the servers.</summary>

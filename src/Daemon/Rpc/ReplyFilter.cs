@@ -6,8 +6,8 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Rpc;
 
 /// <summary>
-/// Removes the rows that a caller may not read from lists. An unfiltered list is returned as is, and the remaining rows keep their object
-/// identity, which cached responses rely on to detect that they are still valid.
+/// Removes the rows that a caller may not read from lists, and applies <see cref="CheckCredentials"/>. An unfiltered list is returned as
+/// is, and the remaining rows keep their object identity, which cached responses rely on to detect that they are still valid.
 /// </summary>
 internal sealed class ReplyFilter(Authorizer authorizer, ILogger logger)
 {
@@ -47,12 +47,14 @@ internal sealed class ReplyFilter(Authorizer authorizer, ILogger logger)
         rows, static (filter, row) => filter.Node(row.Node.Name) && filter.Service(row.Service.Service), "node",
         static row => row.Node.Name);
 
-    public IReadOnlyList<CheckServiceNode> Instances(IReadOnlyList<CheckServiceNode> rows) => authorizer.ReadsCatalog ? rows : Keep(
-        rows, static (filter, row) => filter.Node(row.Node.Name) && filter.Service(row.Service.Service), "node",
-        static row => row.Node.Name);
+    /// <summary>Hides the credentials from every token, so that all tokens can share the responses.</summary>
+    public IReadOnlyList<CheckServiceNode> Instances(IReadOnlyList<CheckServiceNode> rows) => authorizer.ReadsCatalog
+        ? CheckCredentials.Hide(rows)
+        : Keep(
+            CheckCredentials.Hide(rows), static (filter, row) => filter.Node(row.Node.Name) && filter.Service(row.Service.Service), "node",
+            static row => row.Node.Name);
 
-    public IReadOnlyList<HealthCheck> Checks(IReadOnlyList<HealthCheck> rows) => authorizer.ReadsCatalog ? rows : Keep(
-        rows, static (filter, row) => filter.Node(row.Node) && filter.Service(row.ServiceName), "check", static row => row.CheckId);
+    public IReadOnlyList<HealthCheck> Checks(IReadOnlyList<HealthCheck> rows) => KeepChecks(CheckCredentials.HideFrom(authorizer, rows));
 
     /// <summary>Filters the imported rows of a reply that also has local rows. Returns null if they are hidden.</summary>
     public IReadOnlyList<T>? Imports<T>(IReadOnlyList<T>? rows)
@@ -73,6 +75,7 @@ internal sealed class ReplyFilter(Authorizer authorizer, ILogger logger)
     /// <summary>Filters a node's services and checks. Returns null if the node itself may not be read.</summary>
     public NodeInfo? Info(NodeInfo? node)
     {
+        if (node is not null) node = CheckCredentials.Hide(node);
         if (node is null || authorizer.ReadsCatalog) return node;
         if (!Node(node.Node.Name))
         {
@@ -81,13 +84,13 @@ internal sealed class ReplyFilter(Authorizer authorizer, ILogger logger)
         }
 
         IReadOnlyList<NodeService> services = ServicesByName(node.Services);
-        IReadOnlyList<HealthCheck> checks = Checks(node.Checks);
+        IReadOnlyList<HealthCheck> checks = KeepChecks(node.Checks);
         return ReferenceEquals(services, node.Services) && ReferenceEquals(checks, node.Checks)
             ? node : node with { Services = services, Checks = checks };
     }
 
     public IReadOnlyList<NodeInfo> Infos(IReadOnlyList<NodeInfo> rows) =>
-        authorizer.ReadsCatalog || rows.Count == 0 ? rows : [.. rows.Select(Info).OfType<NodeInfo>()];
+        authorizer.ReadsCatalog || rows.Count == 0 ? CheckCredentials.Hide(rows) : [.. rows.Select(Info).OfType<NodeInfo>()];
 
     public IReadOnlyList<NodeService> ServicesByName(IReadOnlyList<NodeService> rows) => _allServices
         ? rows : Keep(rows, static (filter, row) => filter.Service(row.Service), "service", static row => row.Id);
@@ -113,6 +116,9 @@ internal sealed class ReplyFilter(Authorizer authorizer, ILogger logger)
 
         return filtered ?? rows;
     }
+
+    private IReadOnlyList<HealthCheck> KeepChecks(IReadOnlyList<HealthCheck> rows) => authorizer.ReadsCatalog ? rows : Keep(
+        rows, static (filter, row) => filter.Node(row.Node) && filter.Service(row.ServiceName), "check", static row => row.CheckId);
 
     private bool MayRead(AccessResource resource, string name)
     {

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.RegularExpressions;
+using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Text;
 
@@ -47,6 +48,15 @@ internal static partial class Secrets
         int end = isMalformed ? url.LastIndexOf('@') + 1 : ValidUserInfo().Match(url).Length;
         return (end > 0 ? SchemeAndUser().Match(url[..end]).Value + "***@" : "") + QueryValue().Replace(url[end..], "$1" + Hidden);
     }
+
+    /// <summary>Returns whether <see cref="RedactUrl"/> has hidden a part of a URL.</summary>
+    public static bool IsRedactedUrl(string url) =>
+        url.Contains(Hidden, StringComparison.Ordinal) || url.Contains("***@", StringComparison.Ordinal);
+
+    /// <summary>Hides all values, because a header's name does not show whether it has a credential.</summary>
+    public static SortedMap<IReadOnlyList<string>?>? RedactHeaders(SortedMap<IReadOnlyList<string>?>? headers, string placeholder) =>
+        headers is null ? null : SortedMap<IReadOnlyList<string>?>.Create(
+            headers.Select(header => new KeyValuePair<string, IReadOnlyList<string>?>(header.Key, [placeholder])));
 
     /// <summary>Hides a check's or handler's arguments. A single one may be a whole command line, which is a common mistake.</summary>
     public static string[] RedactArgs(IReadOnlyList<string> args) => args is [var line] ? [RedactCommand(line)] : RedactCommand(args);

@@ -36,6 +36,19 @@ public sealed class ExternalCheckTests
     });
 
     [Fact]
+    public Task Unchanged_registration_is_checked_before_its_next_interval() => CheckedCluster.RunAsync(async setup =>
+    {
+        var definition = new { TCP = setup.Target.EndPoint.ToString(), Interval = "1h" };
+        await setup.UntilStateAsync(await setup.StartRunnerAsync(), "active");
+        for (int i = 0; i < 2; i++)
+        {
+            await setup.RegisterAsync("db", "critical", definition);
+            await setup.UntilDnsAsync("db", isListed: false, TimeSpan.FromSeconds(1));
+            await setup.UntilDnsAsync("db", isListed: true, TimeSpan.FromSeconds(4));
+        }
+    });
+
+    [Fact]
     public Task Removed_check_stops_and_stays_removed() => CheckedCluster.RunAsync(async setup =>
     {
         await setup.StartRunnerAsync();

@@ -1,3 +1,5 @@
+using System.Text.RegularExpressions;
+
 namespace Consul.Fast.Cluster.Tests.ExternalChecks;
 
 /// <summary>Which agent runs the external checks.</summary>
@@ -91,6 +93,47 @@ public sealed class TakeoverTests
 
         await setup.RegisterAsync("consul-esm", "critical", new { }, meta: "other");
         await setup.UntilDnsAsync("db", isListed: false, ExternalCheckTests.Detection);
+    });
+
+    [Fact]
+    public Task Standby_for_consul_esm_reports_its_problems_and_another_group_runs() => CheckedCluster.RunAsync(async setup =>
+    {
+        await setup.RegisterAsync("consul-esm", "passing", new { }, meta: "north");
+        await setup.RegisterAsync("search");
+        await setup.RegisterAsync("db", meta: "south");
+
+        await setup.UntilStateAsync(await setup.StartRunnerAsync(), "standby for consul-esm");
+        (_, string reader) = await AclCluster.CreateTokenAsync(setup.Servers[0], """key_prefix "" { policy = "read" }""");
+        ClusterAgent denied = await setup.StartRunnerAsync($"token = \"{reader}\"");
+        await setup.StartRunnerAsync("""group = "south" node_meta { south = "true" }""");
+
+        await setup.UntilOutputAsync("db", "Success");
+        await setup.Cluster.UntilAsync(
+            async () => await CheckedCluster.ReadStatAsync(denied, "error") == "its token lacks key:write on \"consul-fast/external-checks/default\"",
+            "the standby's error");
+        Assert.Equal(
+            "once consul-esm stops, its token lacks service:write on \"search\"",
+            (await setup.Api.Get(CheckedCluster.LockKey + "?raw")).Json.GetProperty("Problem").GetString());
+    });
+
+    [Fact]
+    public Task Agents_take_turns_only_while_all_targets_fail() => CheckedCluster.RunAsync(async setup =>
+    {
+        (ClusterAgent holder, ClusterAgent standby) = await StartPairAsync(setup);
+        await setup.RegisterAsync("db-2");
+
+        setup.Target.Kill();
+        await setup.UntilDnsAsync("db", isListed: false, ExternalCheckTests.Detection);
+        await setup.UntilStateAsync(standby, "active", TimeSpan.FromSeconds(30));
+        await setup.UntilStateAsync(holder, "standby");
+        await setup.UntilStateAsync(holder, "active", TimeSpan.FromSeconds(30));
+
+        // A lone agent takes its lock back.
+        await standby.StopAsync();
+        await setup.Cluster.UntilLoggedAsync(holder, "all external checks fail", times: 2);
+        setup.Target.Revive();
+        await setup.UntilDnsAsync("db", isListed: true, 2 * ExternalCheckTests.Detection);
+        Assert.Equal(2, Regex.Count(holder.Log, "running the external checks"));
     });
 
     private static async Task<(ClusterAgent Holder, ClusterAgent Standby)> StartPairAsync(CheckedCluster setup)

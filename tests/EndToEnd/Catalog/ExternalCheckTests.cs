@@ -72,14 +72,61 @@ public sealed class ExternalCheckTests : IDisposable
         ];
         foreach ((string node, string check, string error) in cases)
             Assert.Contains(error, (await agent.Run("services", "register", $"-node={node}", await WriteServiceAsync(agent, check))).Error);
+        string shared = Path.Combine(agent.Folder, "shared.hcl");
+        await File.WriteAllLinesAsync(
+            shared, "xy".Select(id => $$"""services { name = "{{id}}" address = "127.0.0.1" check { id = "same" {{tcp}} interval = "1s" } }"""));
+        Assert.Contains("\"same\"", (await agent.Run("services", "register", "-node=db", shared)).Error);
         Assert.Contains("requires -node", (await agent.Run("services", "register", "-node-meta=zone=dmz", "-name=postgres")).Error);
         Assert.Contains("needs an address", (await agent.Run("services", "register", "-node=db", "-name=postgres")).Error);
         Assert.Empty((await agent.Api.Get("/v1/catalog/nodes?filter=Node==db")).Expect(200).Json.EnumerateArray());
 
         Assert.Equal(0, (await agent.Run("services", "register", "-node=db", "-node-meta=zone=dmz", await WriteServiceAsync(agent, tcp))).Exit);
 
-        Assert.Equal("""{"zone":"dmz"}""", (await agent.Api.Get("/v1/catalog/node/db")).Json.GetProperty("Node").GetProperty("Meta").GetRawText());
+        Assert.Equal("""{"external-node":"true","zone":"dmz"}""", (await agent.Api.Get("/v1/catalog/node/db")).Json.GetProperty("Node").GetProperty("Meta").GetRawText());
         Assert.Contains("no agent runs the check \"service:postgres\" on db", (await agent.Run("doctor", "-only=services")).Out);
+    }
+
+    [Fact]
+    public async Task Edited_file_replaces_the_checks_and_moves_the_node()
+    {
+        using Agent agent = await Agent.StartRegisteredAsync();
+        string file = await WriteServiceAsync(agent, "tcp = \"192.0.2.1:1\"");
+        Assert.Equal(0, (await agent.Run("services", "register", "-node=db", file)).Exit);
+        (await agent.Api.Put("/v1/catalog/register", """{"Node":"db","SkipNodeUpdate":true,"Check":{"Name":"manual","ServiceID":"postgres"}}""")).Expect(200);
+        (await agent.Api.Put("/v1/catalog/register", """
+            {"Node":"db","SkipNodeUpdate":true,"Checks":[
+             {"Name":"service:postgres","ServiceID":"postgres","Status":"passing","Definition":{"TCP":"192.0.2.2:2"}},
+             {"Name":"service:postgres:1","ServiceID":"postgres","Status":"passing","Definition":{"TCP":"192.0.2.1:1"}}]}
+            """)).Expect(200);
+        Guid id = (await ReadNodeAsync()).GetProperty("ID").GetGuid();
+
+        await File.WriteAllTextAsync(file, """
+            service { name = "postgres" address = "192.0.2.2" checks = [{ tcp = "192.0.2.2:1" interval = "1s" }, { tcp = "192.0.2.2:2" interval = "1s" }] }
+            """);
+        Assert.Equal(0, (await agent.Run("services", "register", "-node=db", file)).Exit);
+
+        Assert.Equal(
+            ["manual critical", "service:postgres:1 critical", "service:postgres:2 passing"],
+            (await agent.Api.Get("/v1/health/node/db")).Json.EnumerateArray().Select(static check => $"{check.GetProperty("CheckID")} {check.GetProperty("Status")}"));
+        Assert.Equal((id, "192.0.2.2"), ((await ReadNodeAsync()).GetProperty("ID").GetGuid(), (await ReadNodeAsync()).GetProperty("Address").GetString()));
+
+        // Another service may depend on the node's address.
+        Assert.Equal(0, (await agent.Run("services", "register", "-node=db", "-name=admin")).Exit);
+        Assert.Equal(0, (await agent.Run("services", "register", "-node=db", "-name=postgres", "-address=192.0.2.3")).Exit);
+        Assert.Equal("192.0.2.2", (await ReadNodeAsync()).GetProperty("Address").GetString());
+
+        async Task<JsonElement> ReadNodeAsync() => (await agent.Api.Get("/v1/catalog/node/db")).Json.GetProperty("Node");
+    }
+
+    [Fact]
+    public async Task Watch_accepts_a_datacenter_group_only_for_the_types_that_it_supports()
+    {
+        using Agent agent = await Agent.StartRegisteredAsync(new AgentOptions { Config = """{"datacenter_groups":{"all":["*"]}}""" });
+
+        Assert.Contains("\"consul\"", (await agent.Run("watch", "-type=service", "-service=consul", "-datacenter=all")).Out);
+        CommandResult rejected = await agent.Run("watch", "-type=nodes", "-datacenter=all");
+        Assert.Equal(1, rejected.Exit);
+        Assert.Contains("is a datacenter group", rejected.Error);
     }
 
     [Fact]

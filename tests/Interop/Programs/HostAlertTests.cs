@@ -55,6 +55,7 @@ public sealed class HostAlertTests : IDisposable
     [
         PeerProgram.Locate(PeerProgram.Promtool), "test", "rules",
         Path.Combine(Checkout.Root(), "tests", "Interop", "Programs", "certificate-alerts.yml"),
+        Path.Combine(Checkout.Root(), "tests", "Interop", "Programs", "external-check-alerts.yml"),
         Path.Combine(Checkout.Root(), "tests", "Interop", "Programs", "peering-alerts.yml"),
         Path.Combine(Checkout.Root(), "tests", "Interop", "Programs", "performance-alerts.yml"),
     ]);

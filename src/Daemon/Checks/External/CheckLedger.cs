@@ -1,4 +1,5 @@
 using System.Globalization;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
@@ -11,7 +12,13 @@ internal readonly record struct CheckWrite(TrackedCheck Check, HealthCheck Row, 
 
 /// <param name="Rejected">Those of <paramref name="Tracked"/> that do not run.</param>
 /// <param name="Problem">Why some results do not reach the catalog; empty if all do.</param>
-internal readonly record struct LedgerSummary(int Tracked, int Rejected, string Problem);
+internal readonly record struct LedgerSummary(int Tracked, int Rejected, string Problem)
+{
+    /// <summary>Whether there are several targets, and all their checks have failed.</summary>
+    public bool AllFail { get; init; }
+
+    public bool HasSuccess { get; init; }
+}
 
 /// <summary>
 /// Compares the results of external checks with the catalog, and decides what to write. Each result is written at most once, so a new
@@ -43,6 +50,7 @@ internal sealed class CheckLedger(CheckConfig settings, bool deregisters, TimePr
             rows.Where(static row => row.CheckId == ExternalDefinition.AgentCheckId).Select(static row => row.Node),
             StringComparer.OrdinalIgnoreCase);
         List<HealthCheck> added = [];
+        List<CheckType> restarted = [];
         lock (_gate)
         {
             Dictionary<(string, string), TrackedCheck> previous = _byRow;
@@ -54,7 +62,7 @@ internal sealed class CheckLedger(CheckConfig settings, bool deregisters, TimePr
                 {
                     previous.Remove((row.Node, row.CheckId));
                     _byRow.Add((row.Node, row.CheckId), check);
-                    Refresh(check, row);
+                    if (Refresh(check, row)) restarted.Add(check.Type);
                 }
                 else added.Add(row);
             }
@@ -65,7 +73,7 @@ internal sealed class CheckLedger(CheckConfig settings, bool deregisters, TimePr
                 _pending.Remove(removed);
             }
 
-            return ([.. previous.Values.Select(static check => check.Type)], Admit(added));
+            return ([.. previous.Values.Select(static check => check.Type), .. restarted], [.. Admit(added), .. restarted]);
         }
     }
 
@@ -127,29 +135,62 @@ internal sealed class CheckLedger(CheckConfig settings, bool deregisters, TimePr
     {
         lock (_gate)
         {
-            // The oldest check is named, so that the text does not change between calls.
-            HealthCheck? denied = _pending.Where(static check => check.IsDenied).MinBy(static check => check.Row.CreateIndex)?.Row;
-            string problem = denied switch
+            TrackedCheck[] running = [.. _byRow.Values.Where(static check => !check.IsRejected)];
+            string problem = FindOldest(_pending, static check => check.IsDenied) is { } denied ? DescribeDenial(denied.Row)
+                : _excess > 0 ? $"the group has more than {checksMax} checks, so divide its nodes among several groups" : "";
+            return new LedgerSummary(_byRow.Count, _byRow.Count - running.Length, problem)
             {
-                { ServiceId.Length: > 0 } => $"its token lacks service:write on {GoText.Quote(denied.ServiceName)}",
-                not null => $"its token lacks node:write on {GoText.Quote(denied.Node)}",
-                _ => _excess > 0 ? $"the group has more than {checksMax} checks, so divide its nodes among several groups" : "",
+                AllFail = running.All(static check => check.CriticalSince is not null)
+                    && running.DistinctBy(static check => (check.Row.Node, check.Row.ServiceId)).Skip(1).Any(),
+                HasSuccess = running.Any(static check => check.Result is { Status: not CheckStatus.Critical }),
             };
-            return new LedgerSummary(_byRow.Count, _byRow.Values.Count(static check => check.IsRejected), problem);
         }
     }
+
+    /// <summary>Returns what would go wrong if the results were written instead of another program's, or null.</summary>
+    public string? Review(Authorizer token)
+    {
+        lock (_gate)
+        {
+            if (FindOldest(_byRow.Values, check => !CheckCredentials.MayWrite(token, check.Row)) is { } denied)
+                return DescribeDenial(denied.Row);
+            if (FindOldest(_byRow.Values, IsDisputed) is not { Row: var row } disputed) return null;
+
+            // An error's text may change with each run, and would rewrite the lock.
+            disputed.FirstDispute ??= disputed.Result!.Value.Output;
+            return $"the check {GoText.Quote(row.CheckId)} on {row.Node} gets {GoText.Quote(disputed.FirstDispute)}";
+        }
+
+        // The other program notices a failure within an interval, too.
+        static bool IsDisputed(TrackedCheck check) => check.IsRejected || (check is { Result: not null, Row.Status: CheckStatus.Passing }
+            && check.CriticalFor > GoDuration.ToTimeSpan(check.Type.IntervalNs) + s_retryInterval);
+    }
+
+    /// <summary>The oldest check is named, so that a problem's text does not change between calls.</summary>
+    private static TrackedCheck? FindOldest(IEnumerable<TrackedCheck> checks, Func<TrackedCheck, bool> matches) =>
+        checks.Where(matches).MinBy(static check => check.Row.CreateIndex);
+
+    private static string DescribeDenial(HealthCheck row) => row.ServiceId.Length > 0
+        ? $"its token lacks service:write on {GoText.Quote(row.ServiceName)}" : $"its token lacks node:write on {GoText.Quote(row.Node)}";
 
     private static string Shorten(string output) => output.Length <= OutputLengthMax
         ? output : output[..(char.IsHighSurrogate(output[OutputLengthMax - 1]) ? OutputLengthMax - 1 : OutputLengthMax)];
 
-    private void Refresh(TrackedCheck check, HealthCheck row)
+    /// <summary>Returns whether the check must run again soon, because a registration has replaced its last result.</summary>
+    private bool Refresh(TrackedCheck check, HealthCheck row)
     {
         bool hasChanged = row.ModifyIndex != check.Row.ModifyIndex;
         check.Row = row;
-        if (!hasChanged) return;
+        if (!hasChanged) return false;
         check.SentAt = null;
+
         // A rejected definition has no runs that would restore its output.
         if (check.Rejection is not null) _pending.Add(check);
+        if (check.Result?.Status is not { } status || status == row.Status || _pending.Contains(check)) return false;
+
+        // Further registrations must not postpone that run.
+        check.Result = null;
+        return true;
     }
 
     /// <summary>Admits the oldest checks first, so that a flood of registrations cannot displace them.</summary>
@@ -178,6 +219,7 @@ internal sealed class CheckLedger(CheckConfig settings, bool deregisters, TimePr
             check.Result = (status, Shorten(output));
             check.CriticalSince = status == CheckStatus.Critical ? check.CriticalSince ?? time.GetTimestamp() : null;
             check.CriticalFor = check.CriticalSince is { } since ? time.GetElapsedTime(since) : TimeSpan.Zero;
+            if (status is CheckStatus.Passing or CheckStatus.Warning) check.FirstDispute = null;
             _pending.Add(check);
         }
     }

@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Rpc.Messages;
@@ -26,9 +27,11 @@ internal sealed class ExternalCheckHost : IAsyncDisposable
     private readonly Func<AgentConfig> _config;
     private readonly ExternalCheckContext _context;
     private readonly GroupLock _lock;
+    private readonly LockTurns _turns;
     private readonly BackgroundTask _loop;
     private GroupRunner? _runner;
     private string _problem = "";
+    private bool _yieldsToEsm;
     private volatile string _state = "standby";
     private volatile string _error = "";
 
@@ -37,6 +40,7 @@ internal sealed class ExternalCheckHost : IAsyncDisposable
     {
         (_config, _context) = (config, context);
         _lock = new GroupLock(config(), context.Services, context.Token);
+        _turns = new LockTurns(context.Time);
         _loop = new BackgroundTask("external checks", context.Time, context.Logger);
     }
 
@@ -64,18 +68,24 @@ internal sealed class ExternalCheckHost : IAsyncDisposable
                 if (_runner?.Settings.RunsSameChecks(config.ExternalChecks) == false) await StopRunnerAsync("the settings have changed");
                 _runner?.RefreshLocalAddresses();
                 (bool holds, string? error) = await PollAsync(config, stop);
+                Authorizer token = await ResolveTokenAsync(stop);
                 if (stop.IsCancellationRequested) return;
+
+                // A standby would otherwise learn of it only when it has to take over.
+                if (!holds && _lock.FindMissingPermission(token) is { } missing) error ??= $"its token lacks {missing}";
                 failures = error is null ? 0 : failures + 1;
                 SetError(failures > QuietFailures ? error! : "");
+                if (_runner?.IsDryRun == !_yieldsToEsm) await StopRunnerAsync($"consul-esm has {(_yieldsToEsm ? "started" : "stopped")}");
                 if (holds)
                 {
                     confirmedAt = _context.Time.GetTimestamp();
                     _runner ??= StartRunner(config);
                 }
-                // The checks continue through an election. Their writes fail if the lock was lost.
-                else if (error is null || RpcErrors.IsAclDenied(error) || _context.Time.GetElapsedTime(confirmedAt) > s_unconfirmedMax)
-                    await StopRunnerAsync(error ?? _state);
-                Report();
+
+                // The checks continue through an offer of the lock, and through an election. Their writes fail if the lock was lost.
+                else if (error is null ? !_turns.IsOffering : RpcErrors.IsAclDenied(error) || IsUnconfirmed())
+                    await StopRunnerAsync(error ?? "another agent holds the lock");
+                Report(_runner?.Summarize(token) ?? new LedgerSummary(0, 0, ""), holds);
             }
             while (await _context.Time.SleepAsync(s_pollInterval, stop));
         }
@@ -83,34 +93,50 @@ internal sealed class ExternalCheckHost : IAsyncDisposable
         {
             await StopRunnerAsync("the agent is stopping them");
         }
+
+        bool IsUnconfirmed() => _context.Time.GetElapsedTime(confirmedAt) > s_unconfirmedMax;
     }
 
-    /// <summary>Holds the lock if it is free and consul-esm is not running, and updates the state.</summary>
+    /// <summary>Holds the lock if it is free, unless this agent offers it to the others.</summary>
     private async Task<(bool Holds, string? Error)> PollAsync(AgentConfig config, CancellationToken stop)
+    {
+        RpcResult<bool> esm = config.ExternalChecks.YieldsToEsm ? await FindEsmAsync(config.Node.Datacenter, stop) : false;
+        if (esm.Error is not null) return (false, esm.Error);
+        _yieldsToEsm = esm.Value;
+        var holder = new ExternalCheckHolder(config.Node.Name, config.ExternalChecks.NodeMeta, _problem);
+        RpcResult<bool> held = await (_turns.IsOffering
+            ? _lock.ReleaseAsync(stop) : _lock.HoldAsync(JsonBytes.Encode(json => RecordJson.Write(json, holder)), stop));
+        return (held is { Error: null, Value: true }, held.Error);
+    }
+
+    /// <summary>Returns whether an instance of consul-esm is passing.</summary>
+    private async Task<RpcResult<bool>> FindEsmAsync(string datacenter, CancellationToken stop)
     {
         var request = new ServiceSpecificRequest
         {
-            Datacenter = config.Node.Datacenter,
+            Datacenter = datacenter,
             Token = _context.Token(),
             ServiceName = ExternalDefinition.EsmService,
             Cancellation = stop,
         };
         RpcResult<IReadOnlyList<CheckServiceNode>> esm = await _context.Services.CallAsync(HealthMethods.ServiceNodes, request);
-        if (esm.Error is { } error) return (false, $"cannot read the catalog: {error}");
-        bool yields = esm.Value.Any(static instance => instance.Checks.All(static check => check.Status == CheckStatus.Passing));
-        var holder = new ExternalCheckHolder(config.Node.Name, config.ExternalChecks.NodeMeta, _problem);
-        RpcResult<bool> held = await (yields
-            ? _lock.ReleaseAsync(stop) : _lock.HoldAsync(JsonBytes.Encode(json => RecordJson.Write(json, holder)), stop));
-        if (held is { Error: null, Value: false }) _state = yields ? "standby for consul-esm" : "standby";
-        return (held is { Error: null, Value: true }, held.Error);
+        return esm.Error is { } error ? RpcResult<bool>.Fail($"cannot read the catalog: {error}")
+            : esm.Value.Any(static instance => instance.Checks.All(static check => check.Status == CheckStatus.Passing));
+    }
+
+    /// <summary>The permissions only serve for diagnoses, so they are presumed while the token is unknown. The RPCs report that.</summary>
+    private async Task<Authorizer> ResolveTokenAsync(CancellationToken stop)
+    {
+        Task<ResolvedToken> resolving = _context.Resolver.ResolveAsync(_context.Token()).AsTask();
+        await ((Task)resolving).WaitAtMostAsync(s_pollInterval, _context.Time, stop);
+        return resolving.IsCompleted && await resolving is { Error: null, IsFromDownPolicy: false } token
+            ? token.Authorizer : Authorizer.AllowAll;
     }
 
     private GroupRunner StartRunner(AgentConfig config)
     {
-        var runner = new GroupRunner(config, _lock, _context);
-        _context.Logger.ExternalChecksStarted(config.ExternalChecks.Group);
-        _state = "active";
-        return runner;
+        if (!_yieldsToEsm) _context.Logger.ExternalChecksStarted(config.ExternalChecks.Group);
+        return new GroupRunner(config, _lock, _context, isDryRun: _yieldsToEsm);
     }
 
     private async Task StopRunnerAsync(string reason)
@@ -118,8 +144,7 @@ internal sealed class ExternalCheckHost : IAsyncDisposable
         if (_runner is not { } runner) return;
         _runner = null;
         await runner.DisposeAsync();
-        _context.Logger.ExternalChecksStopped(reason);
-        if (_state == "active") _state = "standby";
+        if (!runner.IsDryRun) _context.Logger.ExternalChecksStopped(reason);
     }
 
     private void SetError(string error)
@@ -128,13 +153,16 @@ internal sealed class ExternalCheckHost : IAsyncDisposable
         _error = error;
     }
 
-    private void Report()
+    private void Report(LedgerSummary summary, bool holds)
     {
-        LedgerSummary summary = _runner?.Summarize() ?? new LedgerSummary(0, 0, "");
+        bool isActive = _runner is { IsDryRun: false };
+        _state = isActive ? "active" : _yieldsToEsm ? "standby for consul-esm" : "standby";
+        if (summary.HasSuccess) _turns.Reset();
+        if (_turns.Observe(holds && isActive && summary.AllFail)) _context.Logger.ExternalLockOffered();
         if (summary.Problem.Length > 0 && summary.Problem != _problem) _context.Logger.ExternalChecksIncomplete(summary.Problem);
         _problem = summary.Problem;
-        _context.Metrics.SetGauge("external_checks.active", _runner is null ? 0 : 1);
-        _context.Metrics.SetGauge("external_checks.running", summary.Tracked - summary.Rejected);
-        _context.Metrics.SetGauge("external_checks.rejected", summary.Rejected);
+        _context.Metrics.SetGauge("external_checks.active", isActive ? 1 : _yieldsToEsm ? double.NaN : 0);
+        _context.Metrics.SetGauge("external_checks.running", isActive ? summary.Tracked - summary.Rejected : 0);
+        _context.Metrics.SetGauge("external_checks.rejected", isActive ? summary.Rejected : 0);
     }
 }

@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 
@@ -29,6 +30,7 @@ internal static class ExternalDefinition
     {
         if (IsProgram(definition) || !HasSupportedTarget(definition)) return "only HTTP, TCP, gRPC and H2PING checks run without an agent";
         if (definition.Http.Length == 0) return null;
+        if (CheckCredentials.HasPlaceholder(definition)) return "its credentials are hidden";
         // A server that ignores the body of a GET request reads it as a second request.
         return definition.Method is "" or "GET" or "HEAD" && definition.Body.Length == 0
             ? null : "an HTTP check without an agent must use GET or HEAD, and have no body";

@@ -1,4 +1,5 @@
 using System.Text;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
@@ -11,7 +12,7 @@ namespace Consul.Fast.Daemon.Checks.External;
 
 /// <summary>
 /// The lock that selects the agent that runs a group's checks. Its session has no health checks and no lock delay, so only its TTL decides
-/// when another agent takes over. Not thread safe, except <see cref="CreateGuard"/>.
+/// when another agent takes over. Not thread safe, except <see cref="CreateGuard"/> and <see cref="HasSession"/>.
 /// </summary>
 internal sealed class GroupLock(AgentConfig config, RpcServices services, Func<string> token)
 {
@@ -23,6 +24,14 @@ internal sealed class GroupLock(AgentConfig config, RpcServices services, Func<s
     private readonly string _datacenter = config.Node.Datacenter;
     private readonly byte[] _key = Encoding.UTF8.GetBytes(KeyPrefix + config.ExternalChecks.Group);
     private volatile string _session = "";
+
+    /// <summary>Whether this agent has a session, without which no write can succeed.</summary>
+    public bool HasSession => _session.Length > 0;
+
+    /// <summary>Returns the permission that a token lacks for holding the lock, or null.</summary>
+    public string? FindMissingPermission(Authorizer permissions) =>
+        !permissions.MayWriteKey(_key) ? $"key:write on {GoText.Quote(Encoding.UTF8.GetString(_key))}"
+        : !permissions.MayWrite(AccessResource.Session, config.Node.Name) ? $"session:write on {GoText.Quote(config.Node.Name)}" : null;
 
     /// <summary>Acquires or renews the lock, and returns whether this agent holds it. Writes only if the holder or value changes.</summary>
     public async Task<RpcResult<bool>> HoldAsync(byte[] value, CancellationToken stop)

@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Outbound;
@@ -22,6 +23,9 @@ internal sealed class GroupRunner : IAsyncDisposable
     /// <summary>Bounds the time until a new token takes effect.</summary>
     private static readonly TimeSpan s_watchWait = TimeSpan.FromMinutes(1);
 
+    /// <summary>Applies while credentials are hidden from the token, because a new permission does not wake the query.</summary>
+    private static readonly TimeSpan s_hiddenWait = TimeSpan.FromSeconds(5);
+
     private static readonly BackoffPolicy s_backoff = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(4));
 
     private readonly AgentConfig _config;
@@ -31,11 +35,12 @@ internal sealed class GroupRunner : IAsyncDisposable
     private readonly CheckEnvironment _environment;
     private readonly CheckSet _checks;
     private readonly BackgroundTask _loops;
+    private bool _hasHiddenCredentials;
 
     /// <summary>Starts the checks.</summary>
-    public GroupRunner(AgentConfig config, GroupLock groupLock, ExternalCheckContext context)
+    public GroupRunner(AgentConfig config, GroupLock groupLock, ExternalCheckContext context, bool isDryRun)
     {
-        (_config, _context) = (config, context);
+        (_config, _context, IsDryRun) = (config, context, isDryRun);
         _addresses = new AddressPolicy(Settings.AllowedNetworks);
         RefreshLocalAddresses();
         _ledger = new CheckLedger(config.Checks, Settings.Deregister, context.Time);
@@ -43,12 +48,17 @@ internal sealed class GroupRunner : IAsyncDisposable
             context.Wheel, context.Logger, _ledger, context.Services, _addresses, new RunSlots(ConcurrentRunsMax));
         _checks = new CheckSet(_environment, config.Node.Name, static _ => "");
         _loops = new BackgroundTask("external checks", context.Time, context.Logger);
-        _loops.Start([WatchAsync, new ResultWriter(_ledger, groupLock, config.Node.Datacenter, context).RunAsync]);
+        var writer = new ResultWriter(_ledger, groupLock, config.Node.Datacenter, context);
+        _loops.Start(isDryRun ? [WatchAsync] : [WatchAsync, writer.RunAsync]);
     }
 
     public ExternalCheckConfig Settings => _config.ExternalChecks;
 
-    public LedgerSummary Summarize() => _ledger.Summarize();
+    /// <summary>Whether the results are only reviewed, because consul-esm still writes its own.</summary>
+    public bool IsDryRun { get; }
+
+    public LedgerSummary Summarize(Authorizer token) => IsDryRun && _ledger.Review(token) is { } problem
+        ? _ledger.Summarize() with { Problem = $"once consul-esm stops, {problem}" } : _ledger.Summarize();
 
     /// <summary>The host's addresses can change, for example when a floating address moves to it.</summary>
     public void RefreshLocalAddresses() => _addresses.SetLocalAddresses(
@@ -71,7 +81,6 @@ internal sealed class GroupRunner : IAsyncDisposable
             Datacenter = _config.Node.Datacenter,
             State = CheckStatus.Any,
             NodeMetaFilters = Settings.NodeMeta,
-            MaxQueryTime = s_watchWait,
             Cancellation = stop,
         };
         var loop = new QueryLoop(s_backoff, _context.Time, stop) { RereadsAfterRollback = true, Interval = s_watchInterval };
@@ -80,6 +89,7 @@ internal sealed class GroupRunner : IAsyncDisposable
         ValueTask<RpcResult<IReadOnlyList<HealthCheck>>> QueryAsync(ulong index)
         {
             (request.Token, request.MinQueryIndex) = (_context.Token(), index);
+            request.MaxQueryTime = _hasHiddenCredentials ? s_hiddenWait : s_watchWait;
             return _context.Services.CallAsync(HealthMethods.ChecksInState, request);
         }
 
@@ -92,6 +102,8 @@ internal sealed class GroupRunner : IAsyncDisposable
 
     private ValueTask<string?> Apply(RpcResult<IReadOnlyList<HealthCheck>> reply)
     {
+        _hasHiddenCredentials = reply.Value.Any(static check => CheckCredentials.HasPlaceholder(check.Definition));
+
         // Checks are stopped outside the ledger's lock, because a check holds its own lock while it reports a result.
         (List<CheckType> stopped, List<CheckType> started) = _ledger.Update(reply.Value);
         foreach (CheckType type in stopped) _checks.Stop(type.CheckId);

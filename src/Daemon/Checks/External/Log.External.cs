@@ -30,4 +30,7 @@ internal static partial class LogExternal
 
     [LoggerMessage(5798, LogLevel.Warning, "deregistered a critical external service: node={Node} service={ServiceId} check={CheckId}")]
     public static partial void ExternalServiceDeregistered(this ILogger logger, string node, string serviceId, string checkId);
+
+    [LoggerMessage(5799, LogLevel.Warning, "all external checks fail, so another agent may run them in case this one has lost its route")]
+    public static partial void ExternalLockOffered(this ILogger logger);
 }

@@ -22,7 +22,7 @@ internal sealed class ResultWriter(CheckLedger ledger, GroupLock groupLock, stri
     {
         while (await context.Time.SleepAsync(s_interval, stop))
         {
-            bool mayContinue = true;
+            bool mayContinue = groupLock.HasSession;
             while (mayContinue && ledger.TakeWrites(BatchSize) is { Count: > 0 } writes) mayContinue = await WriteAsync(writes, stop);
         }
     }

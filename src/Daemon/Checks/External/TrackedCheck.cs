@@ -33,6 +33,9 @@ internal sealed class TrackedCheck(string runId, HealthCheck row)
     /// <summary>Whether ACLs denied the write of a result that the catalog still lacks.</summary>
     public bool IsDenied { get; set; }
 
+    /// <summary>The output that <see cref="CheckLedger.Review"/> has reported since the last success.</summary>
+    public string? FirstDispute { get; set; }
+
     public bool IsRejected => Result is { Status: null };
 
     /// <summary>Returns whether a new version of the row is the same registration with the same definition.</summary>

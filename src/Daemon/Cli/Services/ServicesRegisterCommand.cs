@@ -33,8 +33,8 @@ internal sealed class ServicesRegisterCommand : ClientCommand
         _name = Flags.String("name", "The name by which clients find the service. Required without files.");
         _node = Flags.String("node", "Registers the instances in the catalog, on this node without an agent. A new node is created.");
         _nodeMeta = Flags.Map("node-meta",
-            "With -node, stores this `key=value` with the node. Repeat it for several pairs. Only without this flag does a new node "
-            + "get external-node=true, by which external checks select nodes by default.");
+            "With -node, stores this `key=value` with the node. Repeat it for several pairs. Unless you set that key, a new node "
+            + "also gets external-node=true, by which external checks select nodes by default.");
         _port = Flags.Int("port", "The port on which the instance listens.");
         _socket = Flags.String("socket", "The Unix socket on which the instance listens, instead of an address and port.");
         _taggedAddresses = Flags.Map("tagged-address",
@@ -93,7 +93,9 @@ internal sealed class ServicesRegisterCommand : ClientCommand
             if (client is null) return ExitCode.Error;
             if (!_node.IsSet) return await RegisterAsync(services, client, context);
             ExternalNode node = await ExternalNode.ReadAsync(client, _node.Value);
-            await node.RegisterAsync(services, SortedMap<string>.Create(_nodeMeta.Value), name => ReportRegistered(name, context));
+            await node.RegisterAsync(
+                services, SortedMap<string>.Create(_nodeMeta.Value), name => ReportRegistered(name, context),
+                warning => context.Error.WriteLine($"Warning: {warning}"));
             return ExitCode.Success;
         }
         catch (ConfigException wrong)

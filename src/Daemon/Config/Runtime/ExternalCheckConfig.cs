@@ -24,6 +24,9 @@ internal sealed record ExternalCheckConfig
 
     public bool Deregister { get; init; }
 
+    /// <summary>Whether the group selects the default nodes of consul-esm. Any other group is meant to run beside it.</summary>
+    public bool YieldsToEsm => NodeMeta.Count == 0 || SortedMap<string>.Same(NodeMeta, DefaultNodeMeta);
+
     /// <summary>Returns whether running checks can continue after a reload.</summary>
     public bool RunsSameChecks(ExternalCheckConfig other) => Deregister == other.Deregister
         && AllowedNetworks.SequenceEqual(other.AllowedNetworks) && SortedMap<string>.Same(NodeMeta, other.NodeMeta);

@@ -17,7 +17,7 @@ public sealed record IndexedServiceTopology(
         IReadOnlyList<CheckServiceNode> downstreams = filter.Instances(all.Downstreams);
         return ReferenceEquals(upstreams, all.Upstreams) && ReferenceEquals(downstreams, all.Downstreams)
             ? found
-            : new IndexedServiceTopology(FilteredByAcls: true, all with { Upstreams = upstreams, Downstreams = downstreams });
+            : new(found.FilteredByAcls || filter.HasHidden, all with { Upstreams = upstreams, Downstreams = downstreams });
     }
 }
 
@@ -30,7 +30,8 @@ public sealed record ServiceInfo(
     GatewayService? GatewayService)
 {
     internal static IReadOnlyList<ServiceInfo> Shown(ReplyFilter filter, IReadOnlyList<ServiceInfo> rows) => filter.Keep(
-        rows,
+        rows.Count == 0 ? rows
+            : [.. rows.Select(static row => row.Checks is null ? row : row with { Checks = CheckCredentials.Hide(row.Checks) })],
         static (filter, row) => GatewayLinks.MayRead(filter, row.GatewayService) && (row.Node is null || filter.Node(row.Node.Name)),
         "service",
         static row => row.GatewayService?.Service ?? "");

@@ -43,10 +43,9 @@ public sealed record IndexedNodesWithGateways(IReadOnlyList<CheckServiceNode>? N
 
     internal static IndexedNodesWithGateways Shown(ReplyFilter filter, IndexedNodesWithGateways found)
     {
-        if (filter.Authorizer.ReadsCatalog) return found;
-        return new(
-            found.Nodes is null ? null : filter.Instances(found.Nodes),
-            found.Gateways is null ? null : GatewayLinks.ForAll(filter, found.Gateways))
+        IReadOnlyList<CheckServiceNode>? instances = found.Nodes is null ? null : filter.Instances(found.Nodes);
+        if (filter.Authorizer.ReadsCatalog) return instances == found.Nodes ? found : found with { Nodes = instances };
+        return new(instances, found.Gateways is null ? null : GatewayLinks.ForAll(filter, found.Gateways))
         {
             ImportedNodes = filter.Imports(found.ImportedNodes),
         };
@@ -62,8 +61,11 @@ public sealed record IndexedNodeDump(
     /// <summary>Returns the nodes of a brief list, which covers one catalog: the cluster peer's, or else the local one.</summary>
     internal IReadOnlyList<NodeInfo> GetNodes(string peer) => (peer.Length == 0 ? Dump : ImportedDump) ?? [];
 
-    internal static IndexedNodeDump Shown(ReplyFilter filter, IndexedNodeDump found) => filter.Authorizer.ReadsCatalog
-        ? found : new(found.Dump is null ? null : filter.Infos(found.Dump), filter.Imports(found.ImportedDump));
+    internal static IndexedNodeDump Shown(ReplyFilter filter, IndexedNodeDump found)
+    {
+        IndexedNodeDump shown = new(found.Dump is null ? null : filter.Infos(found.Dump), filter.Imports(found.ImportedDump));
+        return shown == found ? found : shown;
+    }
 }
 
 /// <param name="LastContact">

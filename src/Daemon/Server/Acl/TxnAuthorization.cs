@@ -41,9 +41,16 @@ internal readonly struct TxnAuthorization(
     /// <summary>Filters out results that the caller may not read, including the results of writes.</summary>
     public static TxnResponse Shown(Authorizer authorizer, TxnResponse response)
     {
-        if (response.Results is not { Count: > 0 } results || (authorizer.ReadsCatalog && authorizer.ReadsKeys)) return response;
-        return response with { Results = [.. results.Where(result => MayRead(authorizer, result))] };
+        if (response.Results is not { Count: > 0 } results || authorizer == Authorizer.ManageAll) return response;
+        if (authorizer is { ReadsCatalog: true, ReadsKeys: true } && !HasChecks(results)) return response;
+        return response with { Results = [.. from result in results where MayRead(authorizer, result) select Hide(authorizer, result)] };
     }
+
+    private static bool HasChecks(IReadOnlyList<TxnResult> results) => results.Any(static result => result.Check is not null);
+
+    private static TxnResult Hide(Authorizer authorizer, TxnResult result) =>
+        result.Check is { } check && !CheckCredentials.MayWrite(authorizer, check)
+            ? result with { Check = CheckCredentials.Hide(check) } : result;
 
     private static bool MayRead(Authorizer authorizer, TxnResult result) => result switch
     {

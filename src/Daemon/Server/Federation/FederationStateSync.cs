@@ -1,4 +1,5 @@
 using Consul.Fast.Consensus;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
@@ -78,7 +79,8 @@ internal sealed class FederationStateSync(
                 {
                     Datacenter = datacenter,
                     MeshGateways = gateways.Value.Count == 0 ? null
-                        : [.. gateways.Value.Select(static one => new FederationGateway(one.Node, one.Service, one.Checks))],
+                        : [.. from one in CheckCredentials.Hide(gateways.Value)
+                              select new FederationGateway(one.Node, one.Service, one.Checks)],
                 };
                 return new QueryOutcome<(FederationState? Published, FederationState Now)>(
                     Math.Max(published.Index, gateways.Index), (published.Value, now));

@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Cache;
 using Consul.Fast.Daemon.Grpc.Subscriptions;
 using Consul.Fast.Storage.State;
@@ -13,6 +14,9 @@ namespace Consul.Fast.Daemon.Server.Subscriptions;
 internal sealed class EventPublisher(StateStore store, ILogger? logger = null) : SharedQueries<EventTopic, ServiceEvents>
 {
     private readonly ILogger _logger = logger ?? NullLogger.Instance;
+
+    /// <summary>Whether <see cref="CheckCredentials"/> applies to all subscribers.</summary>
+    public bool HidesCredentials { get; init; }
 
     /// <summary>The number of services that have subscribers.</summary>
     public int Services => Count;

@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Cache;
 using Consul.Fast.Daemon.Cache.Core;
 using Consul.Fast.Daemon.Grpc.Subscriptions;
@@ -212,9 +213,10 @@ internal sealed class ServiceEvents(EventPublisher publisher, StateStore store, 
     {
         _watches.Clear();
         ClusterState catalog = state.ImportedFrom(Key.Peer);
-        return Key.Kind == SubscriptionTopic.ServiceHealthConnect
+        QueryResult<IReadOnlyList<CheckServiceNode>> found = Key.Kind == SubscriptionTopic.ServiceHealthConnect
             ? catalog.CheckConnectServiceNodes(Key.Service, _watches)
             : catalog.CheckServiceNodes(Key.Service, _watches);
+        return publisher.HidesCredentials ? found with { Value = CheckCredentials.Hide(found.Value) } : found;
     }
 
     /// <summary>Returns a registration for every instance, followed by the end-of-snapshot marker, as concatenated messages.</summary>

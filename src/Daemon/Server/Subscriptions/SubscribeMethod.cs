@@ -23,7 +23,7 @@ internal sealed class SubscribeMethod(
     private static readonly GrpcStatus Reset = new(
         GrpcCode.Aborted, "subscription closed by server, client must reset state and resubscribe");
 
-    private readonly EventPublisher _events = new(store, logger);
+    private readonly EventPublisher _events = new(store, logger) { HidesCredentials = tokens.IsEnabled };
 
     /// <summary>The number of services that have subscribers.</summary>
     public int Services => _events.Services;

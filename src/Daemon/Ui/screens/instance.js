@@ -61,9 +61,11 @@ export function show(host, { dc, signal, names }) {
   }
 
   async function remove() {
-    const before = item;
+    const before = { ...item };
     if (!await confirm({ title: `Remove ${id} on ${node}?`, words: `Clients in ${dc} will no longer discover it.`, action: 'Remove' })) return;
     try {
+      // Only a list of checks has their credentials, which an undo must restore.
+      before.Checks = (await call(`health/node/${path(node)}`, { query: { dc } })).data;
       await call('catalog/deregister', { method: 'PUT', body: JSON.stringify({ Datacenter: dc, Node: node, ServiceID: id }) });
     } catch (problem) {
       return failed(problem, `${id} was not removed`);
@@ -75,7 +77,7 @@ export function show(host, { dc, signal, names }) {
   /** Does not overwrite an instance that has registered since. */
   async function register({ Node, Service, Checks }) {
     if (Object.hasOwn((await call(`catalog/node/${path(node)}`, { query: { dc } })).data?.Services ?? {}, id)) return false;
-    const body = { Datacenter: dc, ID: Node.ID, Node: Node.Node, Address: Node.Address, TaggedAddresses: Node.TaggedAddresses, NodeMeta: Node.Meta, SkipNodeUpdate: true, Service, Checks: Checks.filter(check => check.ServiceID) };
+    const body = { Datacenter: dc, ID: Node.ID, Node: Node.Node, Address: Node.Address, TaggedAddresses: Node.TaggedAddresses, NodeMeta: Node.Meta, SkipNodeUpdate: true, Service, Checks: Checks.filter(check => check.ServiceID === Service.ID) };
     await call('catalog/register', { method: 'PUT', body: JSON.stringify(body) });
     return true;
   }

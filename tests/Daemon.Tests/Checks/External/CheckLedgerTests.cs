@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Checks.External;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Net.GoCompat;
@@ -31,6 +32,43 @@ public sealed class CheckLedgerTests
 
     [Fact]
     public void Result_that_the_catalog_has_is_not_written() => Assert.Empty(Report("passing", "up"));
+
+    [Fact]
+    public void Registration_that_replaces_a_result_restarts_the_check_once()
+    {
+        Assert.Empty(Report("passing", "up"));
+        Assert.Empty(_ledger.Update([s_row with { ModifyIndex = 2 }]).Started);
+
+        Assert.Equal(_run, Assert.Single(_ledger.Update([s_row with { Status = "critical", ModifyIndex = 3 }]).Started).CheckId);
+        Assert.Empty(_ledger.Update([s_row with { Status = "critical", ModifyIndex = 4 }]).Stopped);
+        Assert.Equal("passing", Assert.Single(Report("passing", "up")).Row.Status);
+    }
+
+    [Fact]
+    public void Only_the_failure_of_several_targets_suggests_a_lost_route()
+    {
+        Report("critical", "down");
+        Assert.False(_ledger.Summarize().AllFail);
+        string other = Assert.Single(_ledger.Update([s_row, s_row with { Node = "other" }]).Started).CheckId;
+        Assert.False(_ledger.Summarize().AllFail);
+
+        _ledger.UpdateCheck(other, "critical", "down");
+
+        Assert.True(_ledger.Summarize().AllFail);
+    }
+
+    [Fact]
+    public void Review_names_a_denial_and_a_lasting_disagreement()
+    {
+        Assert.StartsWith("its token lacks service:write", _ledger.Review(Authorizer.DenyAll), StringComparison.Ordinal);
+        _ledger.UpdateCheck(_run, "critical", "unknown authority");
+        Assert.Null(_ledger.Review(Authorizer.AllowAll));
+
+        _time.Advance(TimeSpan.FromMinutes(1));
+        _ledger.UpdateCheck(_run, "critical", "unknown authority");
+
+        Assert.Equal("the check \"port\" on db gets \"unknown authority\"", _ledger.Review(Authorizer.AllowAll));
+    }
 
     [Fact]
     public void Result_after_a_write_waits_for_the_version_that_the_write_created()

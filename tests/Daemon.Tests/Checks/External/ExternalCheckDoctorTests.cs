@@ -35,6 +35,10 @@ public sealed class ExternalCheckDoctorTests
     }
 
     [Fact]
+    public async Task Group_is_reviewed_while_consul_esm_is_passing() => Assert.Contains(
+        "runner cannot update", (await RunAsync([Database("up"), Esm], $"[{Holder("external-node", "once consul-esm stops")}]")).Out);
+
+    [Fact]
     public async Task Overlapping_groups_are_reported() => Assert.Contains(
         "several groups run the check", (await RunAsync([Database("up")], $"[{Holder("external-node")},{Holder("external-node")}]")).Out);
 

@@ -81,7 +81,9 @@ public sealed class RestrictedCheckTests : ICheckNotifier, IDisposable
         await RespondAsync($"302 Found\r\nLocation: http://{_inside.LocalEndpoint}/next", "");
         await RespondAsync($"307 Temporary Redirect\r\nLocation: http://localhost:{OutsidePort}/", "");
 
-        Assert.Equal("rejected: localhost is outside allowed_networks", await NextAsync());
+        Assert.Equal(
+            $"passing: HTTP GET http://{_inside.LocalEndpoint}/: 307 Temporary Redirect. The redirect was not followed, because localhost is outside allowed_networks",
+            await NextAsync());
         Assert.False(_outside.Pending());
     }
 

@@ -47,9 +47,9 @@ internal sealed class ExternalCheckDiagnosis(DoctorClient client, Diagnosis diag
         }
 
         bool hasEsm = nodes.Any(static node => node.RunsEsm);
-        CatalogNode[] external = Array.FindAll(nodes, node => !node.HasAgent && !(hasEsm && node.IsExternal));
+        CatalogNode[] external = Array.FindAll(nodes, static node => !node.HasAgent);
         if (external.Any(static node => node.Checks.Any(static check => check.NeedsRunner)))
-            await CheckDefinitionsAsync(external, isAgentFailing);
+            await CheckDefinitionsAsync(external, isAgentFailing, hasEsm);
         foreach (CatalogCheck ping in external.SelectMany(static node => node.Checks).Where(check => check.Id == PingCheckId && !hasEsm))
             _problems[ping] = s_leftover;
     }
@@ -73,7 +73,7 @@ internal sealed class ExternalCheckDiagnosis(DoctorClient client, Diagnosis diag
     }
 
     /// <param name="isAgentFailing">Whether a finding already says why the queried agent runs no checks.</param>
-    private async Task CheckDefinitionsAsync(CatalogNode[] nodes, bool isAgentFailing)
+    private async Task CheckDefinitionsAsync(CatalogNode[] nodes, bool isAgentFailing, bool hasEsm)
     {
         Reply reply = await client.GetAsync("/v1/kv/" + GroupLock.KeyPrefix, new QueryText().Add("recurse").Add("stale"));
         ExternalCheckHolder[] holders = reply.TryRead(ReadHolders, out ExternalCheckHolder[]? found, out _) ? found : [];
@@ -86,6 +86,7 @@ internal sealed class ExternalCheckDiagnosis(DoctorClient client, Diagnosis diag
         foreach (CatalogNode node in nodes)
         {
             ExternalCheckHolder[] runners = Array.FindAll(holders, holder => node.Matches(holder.NodeMeta));
+            if (runners.Length == 0 && hasEsm && node.IsExternal) continue;
             foreach (CatalogCheck check in node.Checks.Where(static check => check.NeedsRunner))
             {
                 if ((mayBeHidden ? s_hidden : FindProblem(check, runners)) is { } problem) _problems[check] = problem;

@@ -89,6 +89,11 @@ internal sealed class CatalogService
     {
         ClusterState state = _server.Store.Current;
         if (new CatalogAuthorization(authorizer, state).Authorize(ref request, _server.Datacenter) is { } error) return error;
+        foreach (HealthCheck check in request.Checks ?? [])
+        {
+            if (CheckCredentials.CheckWrite(check) is { } invalid) return invalid;
+        }
+
         bool mayBeSync = !request.HasEscapeHatchFromApi;
         if (!mayBeSync) request = request with { HasEscapeHatchFromApi = false };
         return request.Service is null || _escapeHatches.Allows(authorizer, request.Node, request.Service, state, mayBeSync)

@@ -17,6 +17,7 @@ internal sealed class HealthChangeReader(HealthChangesRequest request, ResolvedT
     private readonly string _service = request.ServiceName;
     private readonly string _peer = request.PeerName;
     private readonly Authorizer _authorizer = caller.Authorizer;
+    private readonly bool _hidesCredentials = caller != ResolvedToken.Unchecked;
 
     protected override bool TryReadChanges(ClusterState state, out HealthChangeSet? changes)
     {
@@ -73,7 +74,7 @@ internal sealed class HealthChangeReader(HealthChangesRequest request, ResolvedT
         if (instance is null) return null;
         if (_authorizer.MayRead(AccessResource.Node, instance.Node.Name)
             && _authorizer.MayRead(AccessResource.Service, instance.Service.Service))
-            return instance;
+            return _hidesCredentials ? CheckCredentials.Hide(instance) : instance;
         HasHidden = true;
         return null;
     }

@@ -127,6 +127,7 @@ internal sealed class TxnService(
                 error = server.Config.ApiVersion.ExplainsDenialsInBody
                     ? authorization.Explain(all[i], caller)
                     : AccessErrors.PermissionDenied;
+            if (all[i].Check is { Verb: KvsOp.Set or KvsOp.Cas } write) error ??= CheckCredentials.CheckWrite(write.Check);
             if (error is not null) (errors ??= []).Add(new TxnError(i, error));
         }
 

@@ -159,8 +159,9 @@ internal sealed class PreparedQueryService(
     private IReadOnlyList<CheckServiceNode> Shown(
         IReadOnlyList<CheckServiceNode> found, PreparedQuery query, ResolvedToken caller, out bool isFiltered)
     {
-        IReadOnlyList<CheckServiceNode> shown = caller.Authorizer.ReadsCatalog
-            ? found : new ReplyFilter(caller.ForCatalog(query.Service.Peer).Authorizer, logger).Instances(found);
+        IReadOnlyList<CheckServiceNode> shown = caller == ResolvedToken.Unchecked ? found
+            : caller.Authorizer.ReadsCatalog ? CheckCredentials.Hide(found)
+            : new ReplyFilter(caller.ForCatalog(query.Service.Peer).Authorizer, logger).Instances(found);
         isFiltered = shown.Count < found.Count && !caller.IsAnonymous;
         return shown;
     }

@@ -37,7 +37,7 @@ internal static partial class DebugConfigDefinitions
     private static DebugGroup CheckType(CheckType check) => CheckTypeFields(check with
     {
         H2PingUseTls = check.H2PingUseTls ?? check.H2Ping.Length > 0,
-        Header = check.Header is { } headers ? SortedMap<IReadOnlyList<string>?>.Create(headers.Select(RedactHeader)) : null,
+        Header = Secrets.RedactHeaders(check.Header, Hidden),
         Body = check.Body.Length > 0 ? Hidden : "",
         ScriptArgs = Secrets.RedactArgs(check.ScriptArgs ?? []),
         Http = Secrets.RedactUrl(check.Http, isMalformed: !ProbeUrl.TryParse(check.Http, out _, out _)),
@@ -46,9 +46,6 @@ internal static partial class DebugConfigDefinitions
         Tcp = Secrets.RedactUrl(check.Tcp),
         Udp = Secrets.RedactUrl(check.Udp),
     });
-
-    private static KeyValuePair<string, IReadOnlyList<string>?> RedactHeader(KeyValuePair<string, IReadOnlyList<string>?> header) =>
-        new(header.Key, [Hidden]);
 
     private static ServiceDefinition Effective(ServiceDefinition service, int outputMaxSize) => service with
     {
