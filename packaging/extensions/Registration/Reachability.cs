@@ -9,7 +9,10 @@ namespace Consul.Fast.Extensions;
 /// <summary>Finds out how clients can reach the application's listeners.</summary>
 internal static class Reachability
 {
-    private static readonly TimeSpan s_probeTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_portTimeout = TimeSpan.FromSeconds(2);
+
+    /// <summary>An own listener always responds, but its first handshake can take seconds while the application starts.</summary>
+    private static readonly TimeSpan s_handshakeTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>Returns the local address that leads to an agent on another host or network, or null if the agent is on this one.</summary>
     /// <exception cref="SocketException">The agent's name cannot be resolved, or there is no route to it.</exception>
@@ -28,11 +31,11 @@ internal static class Reachability
 
     /// <summary>Returns whether a port accepts connections, as the port does that a container has published on its host.</summary>
     public static Task<bool> IsOpenAsync(IPEndPoint endPoint, CancellationToken cancellation) =>
-        ProbeAsync(endPoint, static (_, _) => Task.FromResult(true), cancellation);
+        ProbeAsync(endPoint, s_portTimeout, static (_, _) => Task.FromResult(true), cancellation);
 
     /// <summary>Returns whether the certificate of an own listener is valid for localhost, but not for the service's name.</summary>
     public static Task<bool> HasLocalhostCertificateAsync(IPEndPoint listener, string service, CancellationToken cancellation) =>
-        ProbeAsync(listener, async (stream, timeout) =>
+        ProbeAsync(listener, s_handshakeTimeout, async (stream, timeout) =>
         {
             bool isForLocalhost = false;
             using var tls = new SslStream(stream, leaveInnerStreamOpen: true, (_, certificate, _, errors) =>
@@ -47,10 +50,10 @@ internal static class Reachability
 
     /// <returns>False if the connection or the check fails.</returns>
     private static async Task<bool> ProbeAsync(
-        IPEndPoint endPoint, Func<Stream, CancellationToken, Task<bool>> check, CancellationToken cancellation)
+        IPEndPoint endPoint, TimeSpan limit, Func<Stream, CancellationToken, Task<bool>> check, CancellationToken cancellation)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        timeout.CancelAfter(s_probeTimeout);
+        timeout.CancelAfter(limit);
         using var client = new TcpClient(endPoint.AddressFamily);
         try
         {
