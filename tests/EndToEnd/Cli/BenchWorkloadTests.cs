@@ -34,7 +34,7 @@ public sealed class BenchWorkloadTests
 
         Assert.Contains("lacks key:write, node:write, session:write", await FailAsync(agent, "-work=lock"));
         Assert.Contains("needs agent:read", await FailAsync(agent, "-work=clients"));
-        Assert.Contains("pass -ca-file", await FailAsync(agent, "-work=clients", flags[0]));
+        Assert.Contains("pass -join-token-file, or -ca-file", await FailAsync(agent, "-work=clients", flags[0]));
         Assert.Contains("DNS or default token needs", await FailAsync(agent, ["-work=dns", .. flags]));
         await PutAsync("agent/token/dns", $$"""{"Token":"{{token}}"}""");
         await MeasureAllAsync(agent, flags);
