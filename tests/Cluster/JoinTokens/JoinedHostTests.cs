@@ -8,7 +8,7 @@ using Consul.Fast.Daemon.Server.Enrollment;
 
 namespace Consul.Fast.Cluster.Tests.JoinTokens;
 
-/// <summary>The life of hosts with a join token, in which nobody acts on them.</summary>
+/// <summary>How hosts with a join token start, recover and leave without an operator.</summary>
 public sealed class JoinedHostTests
 {
     private const string Received = "received this host's credentials";
